@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cmd/cli/common/exit_codes.h"
-#include "cmd/cli/transfer/export.h"
+#include "cmd/cli/transfer/export/export.h"
 #include "cmd/cli/transfer/import/import.h"
 #include "net/log/terminal.h"
 
@@ -71,12 +71,18 @@ int export_command(const Context& context, std::span<const std::string> words) {
   transfer::ExportOptions options;
   CLI::App app{
       "Writes all databases and function libraries to an RDB file for Redis 7.0 or later, or\n"
-      "Valkey. Stop the writes first: keys are read one after the other.",
+      "Valkey. The file is of one moment. If clients write meanwhile, it is made from a snapshot,\n"
+      "which needs the RPC port and the right to administer.",
       "synchrodb-cli export"};
   app.add_option("FILE", options.file, "the file to write")->required();
   app.add_flag("--replace", options.replace, "overwrite the file if it exists");
   app.add_flag("--valkey", options.valkey,
                "for Valkey 9, which reads no expiring hash fields in Redis' format");
+  CLI::Option* snapshot = app.add_flag("--snapshot", options.snapshot,
+                                       "take the snapshot at once, without a scan before it");
+  app.add_flag("--allow-writes", options.allow_writes,
+               "only scan, once: the keys are of different moments, and the file says so")
+      ->excludes(snapshot);
   app.add_flag("--skip-lost", options.skip_lost,
                "leave out the slots of groups that elect no leader; uses the RPC port");
   if (const std::optional<int> code = parse_transfer(app, words)) return *code;

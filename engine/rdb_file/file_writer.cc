@@ -73,6 +73,12 @@ bool FileWriter::can_write(const EncodedValue& value) {
   return decode(value, ignored, [](std::size_t) {});
 }
 
+void FileWriter::add(const Property& property) {
+  put(Opcode::kProperty);
+  rdb::put_text(property.name, pending_);
+  rdb::put_text(property.value, pending_);
+}
+
 void FileWriter::add(const Library& library) {
   put(Opcode::kLibrary);
   rdb::put_text(library.code, pending_);

@@ -26,6 +26,7 @@ class FileWriter {
 
   static bool can_write(const EncodedValue& value);
 
+  void add(const Property& property);
   void add(const Library& library);
   // Needs can_write() of its value. No key may come twice.
   void add(const Key& key);

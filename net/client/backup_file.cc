@@ -23,10 +23,13 @@ namespace {
 
 constexpr std::string_view kMagic = "SYNCBAK\n";
 constexpr std::size_t kVersionAt = 8;
+constexpr std::size_t kFlagsAt = 9;
 constexpr std::size_t kSurplusAt = 10;
 constexpr std::size_t kChecksumAt = 12;
 constexpr std::size_t kClusterAt = 16;
 constexpr std::size_t kPieceBytes = 1 << 20;
+constexpr std::uint64_t kMayLackWrites = 1;
+constexpr std::uint64_t kLacksSlots = 2;
 
 Error failure(const std::string& what, const std::string& path, int number = errno) {
   const ErrorCode code = number == ENOSPC ? ErrorCode::kNoSpace : ErrorCode::kIo;
@@ -54,7 +57,9 @@ std::uint32_t header_checksum(std::string_view header) {
 std::string encode_header(const BackupHeader& header) {
   std::string out(kBackupHeaderBytes, '\0');
   kMagic.copy(out.data(), kMagic.size());
-  store(out, kVersionAt, kBackupVersion, 2);
+  store(out, kVersionAt, kBackupVersion, 1);
+  store(out, kFlagsAt,
+        (header.may_lack_writes ? kMayLackWrites : 0) | (header.lacks_slots ? kLacksSlots : 0), 1);
   store(out, kSurplusAt, static_cast<std::uint64_t>(header.election_quorum_surplus), 2);
   std::copy(header.cluster.begin(), header.cluster.end(), out.begin() + kClusterAt);
   std::size_t at = kClusterAt + header.cluster.size();
@@ -70,7 +75,7 @@ std::string encode_header(const BackupHeader& header) {
 Result<BackupHeader> decode_header(std::string_view in, const std::string& path) {
   if (!in.starts_with(kMagic)) return corrupt(path, "not a backup of SynchroDB");
   if (in.size() < kBackupHeaderBytes) return corrupt(path, "ends within its header");
-  const std::uint64_t version = load(in, kVersionAt, 2);
+  const std::uint64_t version = load(in, kVersionAt, 1);
   if (version != kBackupVersion) {
     return Error{ErrorCode::kUnsupported, path + ": a backup of version " +
                                               std::to_string(version) + "; this program reads " +
@@ -79,7 +84,13 @@ Result<BackupHeader> decode_header(std::string_view in, const std::string& path)
   if (load(in, kChecksumAt, 4) != header_checksum(in)) {
     return corrupt(path, "its header is damaged (checksum)");
   }
+  const std::uint64_t flags = load(in, kFlagsAt, 1);
+  if ((flags & ~(kMayLackWrites | kLacksSlots)) != 0) {
+    return Error{ErrorCode::kUnsupported, path + ": its header has flags of a later version"};
+  }
   BackupHeader header;
+  header.may_lack_writes = (flags & kMayLackWrites) != 0;
+  header.lacks_slots = (flags & kLacksSlots) != 0;
   header.election_quorum_surplus = static_cast<int>(load(in, kSurplusAt, 2));
   if (header.election_quorum_surplus > QuorumSystem::kLimit) {
     return corrupt(path, "its header has an election-quorum-surplus that no cluster can have");

@@ -2,7 +2,11 @@
 //
 //   offset  bytes
 //   0       8      magic "SYNCBAK\n"
-//   8       2      version of this format, 1
+//   8       1      version of this format, 1
+//   9       1      0 if the backup is whole. Bit 0: it may lack acknowledged writes. Bit 1: it
+//   lacks
+//                  slots. Releases before 0.5.0 take it for a part of the version, and so refuse a
+//                  partial backup
 //   10      2      the cluster's election-quorum-surplus. Releases without flexible quorums take it
 //                  for a part of the version, and so refuse the file unless it is 0
 //   12      4      CRC32C of the header's other 68 bytes

@@ -47,6 +47,10 @@ std::string groups_text(const Restored& restored, const ServerOptions& options) 
          "split, then cluster copies\n";
 }
 
+std::string partial_text(const BackupHeader& backup) {
+  return backup.is_partial() ? fmt::format("PARTIAL: the backup {}.\n", backup.shortfall()) : "";
+}
+
 bool damaged(const Survivor& survivor) {
   return survivor.state.fault || survivor.state.hard_state.recovery_term;
 }
@@ -60,10 +64,12 @@ std::string restored_text(const Restored& restored, const std::string& file,
       "  cluster   {}\n"
       "  voters    {}\n"
       "  index     {}\n"
+      "{}"
       "Every other voter needs the same: restore it from the same file. Then start the "
       "servers.\n{}",
       options.node.dir, node_id(options).value, file, restored.cluster.hex(),
-      list(restored.members.voters), restored.index.value, groups_text(restored, options));
+      list(restored.members.voters), restored.index.value, partial_text(restored.backup),
+      groups_text(restored, options));
 }
 
 nlohmann::json restored_json(const Restored& restored, const std::string& file,
@@ -73,6 +79,7 @@ nlohmann::json restored_json(const Restored& restored, const std::string& file,
           {"backup", file},
           {"cluster", restored.cluster.hex()},
           {"index", restored.index.value},
+          {"partial", restored.backup.is_partial()},
           {"groups_merged", restored.held ? 1 : restored.groups},
           {"groups", restored.held ? restored.groups : 1},
           {"voters", numbers(restored.members.voters)}};

@@ -52,6 +52,8 @@ Result<Salvaged> recover_to_backup(const ServerOptions& options, const std::stri
   if (!done) return done.error();
   if (!salvaged) return salvaged;
   BackupHeader header = salvaged.value().header;
+  header.may_lack_writes = salvaged.value().damaged || !salvaged.value().doubtful.empty();
+  header.lacks_slots = !salvaged.value().incomplete.empty();
   header.made_ms = static_cast<std::uint64_t>(RealClock().wall_now().latest.ns / 1'000'000);
   const Result<BackupHeader> saved = writer.commit(header);
   return saved ? salvaged : saved.error();

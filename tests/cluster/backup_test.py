@@ -82,18 +82,6 @@ def test_a_backup_founds_a_new_cluster(cluster_of, tmp_path):
         assert fourth.call("GET", "counter") == b"42"
 
 
-def test_a_backup_without_a_leader_warns(cluster_of, tmp_path):
-    with cluster_of(3) as cluster:
-        fill(cluster, 5)
-        last = cluster.nodes[cluster.followers()[0]]
-        assert last.cli("cluster", "backup", tmp_path / "fresh", check=False).stderr == ""
-        for node in cluster.nodes.values():
-            if node is not last:
-                cluster.kill(node.id)
-        done = last.cli("cluster", "backup", tmp_path / "stale", check=False)
-        assert done.returncode == 0 and "may lack acknowledged writes" in done.stderr
-
-
 def test_a_cluster_is_restored_in_its_own_place(cluster_of, tmp_path):
     """The same nodes, the same addresses, and yet a cluster of its own: nodes with the old data are
     refused."""

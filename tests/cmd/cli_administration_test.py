@@ -239,6 +239,7 @@ class Backups(Administration):
     def test_a_snapshot_that_is_there_already(self):
         self.cluster("backup", "b", "--no-snapshot")
         self.assertNotIn("snapshot", self.node.calls())
+        self.assertTrue(json.loads(self.info("b"))["may_lack_writes"])
 
     def test_a_file_is_replaced_only_when_told(self):
         (self.folder / "b").write_text("precious", encoding="utf-8")

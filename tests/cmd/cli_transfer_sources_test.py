@@ -232,8 +232,9 @@ class RedisClusters(Held):
             node("ACL", "SETUSER", "mover", "on", ">word", "+info", "+psync", "+replconf")
         for port in source.ports:
             url = f"redis://mover:word@127.0.0.1:{port}"
-            self.assertTrue(self.imported(url)["one_shard"])
-            self.assertIn("import each of its masters", self.said)
+            self.assertIn("--shard", self.imported(url, code=FAILED)["error"])
+            self.assertIn("Nothing was written", self.said)
+            self.assertTrue(self.imported(url, "--shard")["one_shard"])
         self.assertIn("CLUSTER NODES", self.imported(url, "--mirror", code=FAILED)["error"])
         self.assert_same(contents(self.port), source.contents())
         self.assertNotIn("one_shard", self.imported(self.url))

@@ -83,11 +83,11 @@ class Users(Isolated):
             client(self.port).execute_command("GET", "salaries")
         self.assertEqual(self.login(self.port, "default")("ACL", "USERS"), [b"default"])
 
-    def test_the_comparison_notices_a_password_that_the_source_lacks(self):
+    def test_a_requirepass_stays_unless_the_source_closes_default(self):
         source = client(self.source()).execute_command
         self.do("CONFIG", "SET", "requirepass", "word")
         self.imported(self.url, "--users", code=FAILED, SYNCHRODB_PASSWORD="word")
-        self.assertIn("the node has a requirepass", self.said)
+        self.assertIn("would open the cluster", self.said)
 
         source("ACL", "SETUSER", "admin", "on", ">admin-word", "~*", "+@all")
         source("ACL", "SETUSER", "default", "off")
@@ -96,10 +96,24 @@ class Users(Isolated):
         with self.assertRaisesRegex(redis.RedisError, "invalid username-password"):
             client(self.port, password="word").execute_command("PING")
 
-    def test_warns_if_the_source_opens_the_cluster(self):
-        self.source()
-        self.do("ACL", "SETUSER", "default", ">word")
-        self.imported(self.url, "--users", SYNCHRODB_PASSWORD="word")
+    def test_does_not_reopen_a_closed_cluster(self):
+        source = client(self.source()).execute_command
+        source("ACL", "SETUSER", "guest", "on", "nopass", "~*", "+@all")
+        source("ACL", "SETUSER", "clerk", "on", ">clerk-word", "+ping")
+        self.do("ACL", "SETUSER", "admin", "on", ">admin-word", "~*", "+@all")
+        admin = self.login(self.port, "admin")
+        for closing in ("-@all", "off", ">word"):
+            admin("ACL", "SETUSER", "default", *"reset on nopass ~* &* +@all".split(), closing)
+            before = admin("ACL", "GETUSER", "default")
+            done = self.run_cli("-p", self.port, "--user", "admin", "-a", "admin-word", "import",
+                                self.url, "--users")
+            self.assertEqual((done.returncode, done.stderr.count(b"would open")), (FAILED, 2))
+            self.assertEqual(admin("ACL", "GETUSER", "default"), before)
+            self.assertEqual(admin("ACL", "USERS"), [b"admin", b"clerk", b"default"])
+
+    def test_warns_if_the_cluster_stays_open(self):
+        client(self.source()).execute_command("ACL", "SETUSER", "guest", "on", "nopass", "+ping")
+        self.assertEqual(self.imported(self.url, "--users")["users"], 2)
         self.assertIn("anybody can log in", self.said)
 
     def test_changes_no_user_unless_the_data_is_complete(self):

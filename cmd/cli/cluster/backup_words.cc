@@ -4,6 +4,7 @@
 #include <ctime>
 #include <memory>
 
+#include "cmd/cli/cluster/backup_download.h"
 #include "cmd/cli/cluster/commands.h"
 #include "cmd/cli/common/slot_lists.h"
 #include "net/client/backup_file.h"
@@ -14,15 +15,13 @@ namespace {
 using net::BackupWriter;
 using net::administration::LostSlots;
 using net::administration::NodeStatus;
-using net::administration::SnapshotPiece;
 using synchrodb::BackupHeader;
 using Client = net::administration::Client;
 
 struct Arguments {
   std::string file;
   bool replace = false;
-  bool no_snapshot = false;
-  bool skip_lost = false;
+  BackupConcessions concessions;
 };
 
 std::uint64_t now_ms() {
@@ -50,7 +49,9 @@ std::string hex(std::uint64_t value) {
 
 std::string describe(const std::string& file, const BackupHeader& header) {
   const int surplus = header.election_quorum_surplus;
-  return file + ": whole\n  cluster   " + net::administration::to_hex(header.cluster) +
+  const std::string verdict =
+      header.is_partial() ? std::string("PARTIAL: it ") + header.shortfall() : "whole";
+  return file + ": " + verdict + "\n  cluster   " + net::administration::to_hex(header.cluster) +
          "\n  index     " + std::to_string(header.index) + "\n  from      node " +
          std::to_string(header.node) + "\n  made      " + utc(header.made_ms) + "\n  size      " +
          format_bytes(header.bytes) + "\n  checksum  " + hex(header.checksum) +
@@ -64,7 +65,10 @@ Json header_json(const std::string& file, const BackupHeader& header) {
                {"node", header.node},
                {"made_ms", header.made_ms},
                {"bytes", header.bytes},
-               {"checksum", hex(header.checksum)}};
+               {"checksum", hex(header.checksum)},
+               {"partial", header.is_partial()},
+               {"may_lack_writes", header.may_lack_writes},
+               {"lacks_slots", header.lacks_slots}};
   if (header.election_quorum_surplus != 0)
     json["election_quorum_surplus"] = header.election_quorum_surplus;
   return json;
@@ -78,38 +82,6 @@ std::string left_out_text(const LostSlots& lost) {
          " lack the transactions that a lost group has to decide";
 }
 
-// Copies the node's newest snapshot into `out`, piece by piece; its index.
-Result<std::uint64_t> copy_snapshot(Operator& op, Client& node, bool skip_lost, BackupWriter& out,
-                                    LostSlots& lost) {
-  std::uint64_t index = 0;
-  std::uint64_t total = 0;
-  do {
-    Result<SnapshotPiece> asked = op.ask(node.read_snapshot(index, out.bytes(), skip_lost));
-    if (!asked) return asked.error();
-    const SnapshotPiece& piece = asked.value();
-    if (out.bytes() == 0) {
-      index = piece.index;
-      total = piece.total;
-      lost = piece.lost;
-      if (index == 0) return Error{ErrorCode::kNotFound, "the node has no snapshot yet"};
-    }
-    if (piece.index != index || piece.total != total) {
-      return Error{ErrorCode::kCorrupt, "the node changed the snapshot while it was read: again"};
-    }
-    if (piece.bytes.empty() && out.bytes() < total) {
-      return Error{ErrorCode::kCorrupt, "the snapshot ended at byte " +
-                                            std::to_string(out.bytes()) + " of " +
-                                            std::to_string(total)};
-    }
-    if (piece.bytes.size() > total - out.bytes()) {
-      return Error{ErrorCode::kCorrupt,
-                   "the node sent more than the " + std::to_string(total) + " bytes it announced"};
-    }
-    if (Result<> written = out.append(piece.bytes); !written) return written.error();
-  } while (out.bytes() < total);
-  return index;
-}
-
 int backup_command(Operator& op, const Arguments& arguments) {
   Result<std::unique_ptr<BackupWriter>> out =
       BackupWriter::create(arguments.file, arguments.replace);
@@ -121,30 +93,18 @@ int backup_command(Operator& op, const Arguments& arguments) {
   if (!node) return op.fail(node.error());
   Result<NodeStatus> status = op.ask(node.value()->status());
   if (!status) return op.fail(status.error());
-  // Of several groups, the node makes snapshots when they are read.
-  if (!arguments.no_snapshot && status.value().groups.size() <= 1) {
-    const auto taken = op.ask(node.value()->take_snapshot());
-    if (!taken) return op.fail(taken.error());
-    // Saved all the same: without a majority, this node's data may be all that is left.
-    if (taken.value().stale) {
-      std::fputs("warning: the node has no leader, so the backup may lack acknowledged writes\n",
-                 stderr);
-    }
-  }
-  LostSlots lost;
-  Result<std::uint64_t> index =
-      copy_snapshot(op, *node.value(), arguments.skip_lost, *out.value(), lost);
-  if (!index) return op.fail(index.error());
-  BackupHeader header;
-  header.cluster = status.value().cluster;
-  header.node = status.value().node;
-  header.election_quorum_surplus = status.value().election_quorum_surplus;
-  header.index = index.value();
+  BackupWriter& writer = *out.value();
+  const Result<DownloadedBackup> downloaded =
+      download_backup(op, status.value(), arguments.concessions,
+                      [&writer](std::string_view piece) { return writer.append(piece); });
+  if (!downloaded) return op.fail(downloaded.error());
+  const LostSlots& lost = downloaded.value().lost;
+  BackupHeader header = downloaded.value().header;
   header.made_ms = now_ms();
-  Result<BackupHeader> saved = out.value()->commit(header);
+  Result<BackupHeader> saved = writer.commit(header);
   if (!saved) return op.fail(saved.error());
   Json json = header_json(arguments.file, saved.value());
-  if (arguments.skip_lost) json["left_out"] = lost_slots_json(lost);
+  if (arguments.concessions.skip_lost) json["left_out"] = lost_slots_json(lost);
   return op.done(describe(arguments.file, saved.value()) + left_out_text(lost), json);
 }
 
@@ -162,12 +122,16 @@ void add_backup_words(CLI::App& cluster, Operator& op, int& exit_code) {
   CLI::App* backup = add_word(cluster, op, "backup");
   backup->add_option("file", arguments->file, "where to")->required();
   backup->add_flag("--replace", arguments->replace, "overwrites FILE, once the new one is whole");
+  backup->add_flag("--allow-stale", arguments->concessions.allow_stale,
+                   "with one group, saves what the node has although it reaches no leader");
   backup->add_flag(
-      "--no-snapshot", arguments->no_snapshot,
+      "--no-snapshot", arguments->concessions.no_snapshot,
       "saves the newest snapshot that the node has, however old; no effect with several groups");
-  backup->add_flag("--skip-lost", arguments->skip_lost,
+  backup->add_flag("--skip-lost", arguments->concessions.skip_lost,
                    "leaves out the groups that elect no leader, and names their slots");
-  backup->footer("`synchrodb-server restore` puts a backup into an empty data folder.");
+  backup->footer(
+      "A backup that may lack acknowledged writes says PARTIAL in its header.\n"
+      "`synchrodb-server restore` puts a backup into an empty data folder.");
   backup->callback([=, &op, &exit_code] { exit_code = backup_command(op, *arguments); });
 
   CLI::App* info = add_word(cluster, op, "backup-info");

@@ -29,7 +29,7 @@ constexpr std::array<ClusterWord, 27> kWords = {{
     {"copies", "N|all [--dry-run] [--no-wait]", "keeps each group on this number of nodes"},
     {"drain", "ID [--undo] [--dry-run] [--no-wait]", "moves all replicas off a node"},
     {"snapshot", "", "the asked node makes a snapshot and drops the log before it"},
-    {"backup", "FILE [--replace] [--no-snapshot] [--skip-lost]",
+    {"backup", "FILE [--replace] [--allow-stale] [--no-snapshot] [--skip-lost]",
      "saves a fresh snapshot of the asked node"},
     {"backup-info", "FILE", "says what a backup is and whether it is whole"},
     {"recover-group", "GROUP --stopped IDS [--empty] --i-accept-data-loss|--dry-run",

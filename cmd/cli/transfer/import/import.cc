@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cmd/cli/common/output.h"
+#include "cmd/cli/transfer/export/export_file.h"
 #include "cmd/cli/transfer/import/clocks.h"
 #include "cmd/cli/transfer/import/cut_over_signal.h"
 #include "cmd/cli/transfer/import/importer.h"
@@ -23,11 +24,7 @@ namespace {
 class Import {
  public:
   Import(const Context& context, const ImportOptions& options)
-      : context_(context),
-        options_(options),
-        progress_(context),
-        scans_(options.scan),
-        one_shard_(options.one_shard) {}
+      : context_(context), options_(options), progress_(context), scans_(options.scan) {}
 
   int run() {
     try {
@@ -83,25 +80,10 @@ class Import {
     Result<std::unique_ptr<net::Dialer>> dialer = net::Dialer::make(context_.io, std::move(dial));
     if (!dialer) throw Failure(dialer.error().message, kExitUsage);
     source_dialer_ = std::move(dialer).value();
-    connect_to_masters(url.value());
+    source_.emplace(progress_, *source_dialer_, url.value(), options_.one_shard);
     if (source_->masters().size() > 1) {
       progress_.say("note: this is a Redis Cluster; importing its " +
                     counted(source_->masters().size(), "master"));
-    }
-  }
-
-  // Version 0.3.0 imported each master in turn, with a user that needed no CLUSTER NODES. Those
-  // command lines still work.
-  void connect_to_masters(const SourceUrl& url) {
-    try {
-      source_.emplace(progress_, *source_dialer_, url, one_shard_);
-    } catch (const SlotsRefused& refusal) {
-      if (options_.follow || options_.mirror || options_.users || options_.scan) throw;
-      progress_.say(
-          std::string("warning: ") + refusal.what() +
-          ", so only this shard is imported; allow that command, or import each of its masters");
-      one_shard_ = true;
-      source_.emplace(progress_, *source_dialer_, url, one_shard_);
     }
   }
 
@@ -135,6 +117,11 @@ class Import {
                         " is only the base of an append-only folder, without the "
                         "writes that came after it; import the folder with its manifest",
                     kExitUsage);
+    }
+    const std::string shortfall = leading_property(*files.front().mapped, kPartialProperty);
+    if (!shortfall.empty()) {
+      progress_.say("warning: this export was made PARTIAL on request: " +
+                    net::without_controls(shortfall));
     }
     take(std::make_unique<Snapshot>(progress_, std::move(files)));
   }
@@ -284,7 +271,7 @@ class Import {
   std::string aftermath() const {
     if (!has_written_) return "Nothing was written.";
     std::string flag;
-    if (source_ && owns_cluster_ && !options_.mirror && !one_shard_) {
+    if (source_ && owns_cluster_ && !options_.mirror && !options_.one_shard) {
       flag = " with --mirror, unless clients have written to the cluster";
     } else if ((source_ || folder_) && !replaces()) {
       flag = ", with --replace if the source has changed";
@@ -296,7 +283,7 @@ class Import {
 
   void print_summary(const Tally& tally) const {
     const double seconds = std::chrono::duration<double>(Progress::Clock::now() - begin_).count();
-    const bool is_part = one_shard_ && source_->is_sharded();
+    const bool is_part = options_.one_shard && source_->is_sharded();
     const std::string scope = is_part ? " of one shard" : "";
     if (context_.options.format == Format::kJson) {
       Json summary{{"keys", keys_},
@@ -353,7 +340,6 @@ class Import {
   std::unique_ptr<Snapshot> snapshot_;  // null while the source is followed
   std::optional<LiveCopy> live_;
   bool scans_;
-  bool one_shard_;
   bool has_written_ = false;
   bool owns_cluster_ = false;            // all its keys came from the source
   std::set<std::string> own_libraries_;  // the cluster had them before, and keeps them

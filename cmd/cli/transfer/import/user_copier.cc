@@ -78,6 +78,7 @@ class UserCopy {
     const Categories theirs = read_categories(source.masters().front()->peer()).value_or(ours);
     translator_.emplace(theirs, std::move(ours));
     compare_masters(source, RightsTranslator(theirs, theirs));
+    refuse_to_reopen(read_users(cluster));
   }
 
   // If the import is cut short, the operator's own access is most likely to be left.
@@ -116,8 +117,6 @@ class UserCopy {
                                                    : "that it is missing";
       if (what.empty()) {
         ++tally.verified;
-      } else if (name == kDefaultUser && is_open(rights) && !held.at(name).nopass) {
-        problems_[name] = "it has no password in the source, but the node has a requirepass";
       } else {
         problems_[name] = "its copy differs in " + what;
       }
@@ -141,6 +140,21 @@ class UserCopy {
                           judge.difference(rights, users.at(name)).empty();
         if (!same) problems_[name] = "the masters of the source differ in it";
       }
+    }
+  }
+
+  // Anybody can log in as a user without a password, so such a user must not get rights in a
+  // cluster that has taken them away from strangers.
+  void refuse_to_reopen(const Users& held) {
+    const auto is_held_as = [&](const std::string& name, const UserRights& rights) {
+      return held.contains(name) && translator_->difference(rights, held.at(name)).empty();
+    };
+    if (is_held_as(kDefaultUser, {true, true, {}, {{"~*", "&*", "+@all"}}})) return;
+    for (const auto& [name, rights] : wanted_) {
+      if (!is_open(rights) || is_held_as(name, rights)) continue;
+      problems_[name] =
+          "it has no password in the source, and would open the cluster to anybody; give it one "
+          "there, or switch it off";
     }
   }
 

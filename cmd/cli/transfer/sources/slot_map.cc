@@ -26,7 +26,9 @@ std::vector<NodeLine> read_nodes(Link& link) {
   link.send({"CLUSTER", "NODES"});
   const Reply reply = link.receive();
   if (reply.has_error_code("NOPERM")) {
-    throw SlotsRefused(link.peer() + " belongs to a Redis Cluster, and refuses CLUSTER NODES");
+    throw Failure(link.peer() +
+                  " belongs to a Redis Cluster, and refuses CLUSTER NODES; allow that command, or "
+                  "import each of its masters with --shard");
   }
   if (reply.kind() != Reply::Kind::kBulk) link.refused(reply);
   std::vector<NodeLine> nodes;

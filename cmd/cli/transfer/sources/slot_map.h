@@ -10,12 +10,6 @@
 
 namespace synchrodb::cli::transfer {
 
-// The user may not ask a node of a Redis Cluster for its slots.
-class SlotsRefused : public Failure {
- public:
-  explicit SlotsRefused(const std::string& message) : Failure(message) {}
-};
-
 struct SlotOwners {
   struct Master {
     std::string id;

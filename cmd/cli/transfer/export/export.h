@@ -12,10 +12,13 @@ struct ExportOptions {
   bool replace = false;
   bool valkey = false;  // in the dialect of Valkey 9
   bool skip_lost = false;
+  bool snapshot = false;
+  bool allow_writes = false;
 };
 
-// Each value is read atomically, but the keys one after the other. The file appears only when it is
-// complete. Returns the exit code.
+// Scans the cluster, which takes little memory and few rights. If it was written to meanwhile, the
+// file is made from a snapshot instead. The file appears only when it is complete. Returns the exit
+// code.
 int run_export(const Context& context, const ExportOptions& options);
 
 }  // namespace synchrodb::cli::transfer
