@@ -7,6 +7,7 @@
 #include "engine/env/knob.h"
 #include "engine/env/sync.h"
 #include "engine/placement/refusal.h"
+#include "engine/placement/shard_state.h"
 #include "engine/requests/errors.h"
 #include "engine/requests/feature_level.h"
 
@@ -35,6 +36,7 @@ class Gateway::Lease {
       client_ =
           std::make_unique<Client>(gateway_.clock_, gateway_.fibers_, gateway_.transport_,
                                    gateway_.random_, options, std::vector<NodeId>{gateway_.self_});
+      client_->set_leader_hints(gateway_.leader_hints());
     } else {
       client_ = std::move(gateway_.idle_.back());
       gateway_.idle_.pop_back();
@@ -90,6 +92,16 @@ NodeId Gateway::leader_or_self(GroupId group) const {
 NodeId Gateway::leader_of(GroupId group) const {
   if (group == kMetaGroup) return leader_();
   return options_.leader_of ? options_.leader_of(group) : NodeId{};
+}
+
+LeaderHints Gateway::leader_hints() const {
+  if (!options_.leader_of) return {};
+  return {[this](GroupId group) { return !leader_of(group); },
+          [this] {
+            const StateMachine* meta = options_.state ? options_.state() : nullptr;
+            return std::max<std::uint64_t>(routes().map.highest_owner().value,
+                                           meta != nullptr ? meta->shards().directory.groups() : 0);
+          }};
 }
 
 Outcome Gateway::counted(Outcome outcome) {

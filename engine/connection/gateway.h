@@ -101,6 +101,7 @@ class Gateway {
   Outcome read_by_client(const std::string& request, ReadConsistency consistency, bool led_here,
                          Instant latest);
   NodeId leader_or_self(GroupId group) const;
+  LeaderHints leader_hints() const;
   // What this node's state at `index` does not know yet of a request; empty: nothing. Parks.
   std::string_view feature_gated_at(Index index, const std::string& payload);
   // Nothing if the group knows all of the request. Parks.

@@ -242,7 +242,9 @@ TwoPhaseCommit::Groups Client::commit_groups() {
           routes().map,
           make_backoff(),
           {},
-          routes().is_dispensable};
+          routes().is_dispensable,
+          {},
+          leaders_};
 }
 
 void Client::with_all_locked(const TwoPhaseCommit::WhileLocked& meanwhile,

@@ -68,6 +68,8 @@ class Client {
   GroupClient& group(GroupId id);
   // Whom each request asks first; 0: whoever's turn it is. Without this, the leader last seen.
   void ask_first(std::function<NodeId(GroupId)> node) { first_ = std::move(node); }
+  // With these, a transaction locks nothing while one of its groups has no leader.
+  void set_leader_hints(LeaderHints hints) { leaders_ = std::move(hints); }
   // Of several groups, DBSIZE, KEYS, RANDOMKEY and SCAN see these. Empty: all.
   void gather_only(std::function<bool(GroupId)> wanted) { gathered_ = std::move(wanted); }
   // As GroupClient's.
@@ -128,6 +130,7 @@ class Client {
   // Names a command for all groups while the first one's own client takes its lock.
   std::unique_ptr<GroupClient> coordinator_;
   std::function<NodeId(GroupId)> first_;
+  LeaderHints leaders_;
   std::function<bool(GroupId)> gathered_;
   std::uint32_t max_elements_ = 0;
   NodeId home_;

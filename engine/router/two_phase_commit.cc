@@ -59,6 +59,10 @@ TwoPhaseCommit::TwoPhaseCommit(Groups groups, Coordinator coordinator, Request r
 // Groups are locked in ascending order, so transactions cannot deadlock.
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the keys are sorted and moved
 Outcome TwoPhaseCommit::commit(KeysByGroup participants) && {
+  for (const auto& [group, keys] : participants) {
+    if (std::optional<Outcome> failed = await_leader(group)) return *std::move(failed);
+  }
+  if (std::optional<Outcome> failed = await_leader(id_.coordinator)) return *std::move(failed);
   if (std::optional<Outcome> failed = begin()) return *std::move(failed);
   const shard_ops::Prepare locking{id_, databases_of(request_), may_grow(request_)};
   std::vector<std::string> read_sets;
@@ -88,6 +92,21 @@ void TwoPhaseCommit::with_all_locked(const WhileLocked& meanwhile) && {
   abort({});
 }
 
+// A transaction that waited for a leader with its locks taken would stop the keys of healthy
+// groups, so it waits first, with a read. The hint alone is no reason to fail: an election may be
+// about to end, or the leader may be reachable through another node.
+std::optional<Outcome> TwoPhaseCommit::await_leader(GroupId group) const {
+  if (!groups_.leaders.is_leaderless || !groups_.leaders.is_leaderless(group)) return std::nullopt;
+  // Every release knows the command, and a refusal proves a leader like any answer.
+  Outcome answer = groups_.channel(group).read(one_command({"DBSIZE"}));
+  if (answer.kind == Outcome::Kind::kOk) return std::nullopt;
+  return outcomes::conclude(std::move(answer), Sent::kNotYet);
+}
+
+bool TwoPhaseCommit::is_skipped(GroupId group) const {
+  return groups_.skips && groups_.skips(group);
+}
+
 std::optional<Outcome> TwoPhaseCommit::begin() {
   std::optional<Outcome> failed =
       naming_ == Naming::kHere ? coordinator_.name(request_) : std::nullopt;
@@ -98,6 +117,11 @@ std::optional<Outcome> TwoPhaseCommit::begin() {
 // The meta group knows how many groups there are, and starts none while it is locked.
 // A locked group gives no slot away, so a group that no answer names cannot get any.
 std::optional<Outcome> TwoPhaseCommit::prepare_all(Layout& all) {
+  const std::uint64_t known_groups = groups_.leaders.groups ? groups_.leaders.groups() : 0;
+  for (GroupId group = kMetaGroup; group.value <= known_groups; group = group.next()) {
+    if (std::ranges::count(groups_.lost, group) > 0 || is_skipped(group)) continue;
+    if (std::optional<Outcome> failed = await_leader(group)) return failed;
+  }
   if (std::optional<Outcome> failed = begin()) return failed;
   const std::string lost = encode_groups(groups_.lost);
   std::vector<std::string_view> arguments;
@@ -105,7 +129,7 @@ std::optional<Outcome> TwoPhaseCommit::prepare_all(Layout& all) {
   std::vector<GroupId> skipped;
   for (GroupId group = kMetaGroup; group.value <= all.groups; group = group.next()) {
     if (std::ranges::count(groups_.lost, group) > 0) continue;
-    if (groups_.skips && groups_.skips(group)) {
+    if (is_skipped(group)) {
       skipped.push_back(group);
       continue;
     }

@@ -24,6 +24,12 @@ namespace synchrodb {
 std::optional<std::string> read_decision(GroupChannel& coordinator, const TransactionId& id,
                                          GroupId participant);
 
+// What the client's node knows of the groups. Both are empty for a client outside the cluster.
+struct LeaderHints {
+  std::function<bool(GroupId)> is_leaderless = {};
+  std::function<std::uint64_t()> groups = {};
+};
+
 // One attempt at one transaction. A refusal as its outcome means that nothing was executed, and
 // that the caller may try again.
 class TwoPhaseCommit {
@@ -38,6 +44,7 @@ class TwoPhaseCommit {
     // turns out to have slots, unless it is among `lost`.
     std::function<bool(GroupId)> skips = {};
     std::vector<GroupId> lost = {};  // see shard_ops::PrepareAll
+    LeaderHints leaders = {};
   };
   struct Coordinator {
     GroupId group;
@@ -60,9 +67,11 @@ class TwoPhaseCommit {
   void with_all_locked(const WhileLocked& meanwhile) &&;
 
  private:
-  // Both return a failure, or nothing.
+  // These return a failure, or nothing.
+  std::optional<Outcome> await_leader(GroupId group) const;
   std::optional<Outcome> begin();
   std::optional<Outcome> prepare_all(Layout& all);
+  bool is_skipped(GroupId group) const;
   // Unless the outcome is answered with a bulk, the transaction is over, and the outcome is its
   // own.
   Outcome prepare(GroupId group, const ShardOperation& locking,

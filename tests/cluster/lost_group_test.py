@@ -3,6 +3,10 @@
 import json
 from binascii import crc_hqx
 
+import pytest
+
+from support.resp import ReplyError, encode
+
 KEYS = {f"entry:{i}": b"value %d" % i for i in range(300)}
 ACCEPT = "--i-accept-data-loss"
 
@@ -33,11 +37,15 @@ def test_a_lost_group_is_left_out_and_then_forced_from_its_last_copy(cluster_of,
 
         saved = asked.cli("cluster", "backup", tmp_path / "backup", "--skip-lost", "--json")
         assert json.loads(saved)["left_out"]["slots"] == slots
+        assert "PARTIAL: it lacks" in asked.cli("cluster", "backup-info", tmp_path / "backup")
+        asked.cli("export", tmp_path / "snapshot.rdb", "--skip-lost", "--snapshot")
         exported = asked.cli("export", tmp_path / "dump.rdb", "--skip-lost")
         assert f"LEFT OUT: slots {slots[0][0]}-" in exported
-        dump = (tmp_path / "dump.rdb").read_bytes()
-        dumped = {key for key in KEYS if bytes([len(key)]) + key.encode() in dump}
-        assert dumped == set(KEYS) - keys_in(slots)
+        for name in ("dump.rdb", "snapshot.rdb"):
+            dump = (tmp_path / name).read_bytes()
+            dumped = {key for key in KEYS if bytes([len(key)]) + key.encode() in dump}
+            assert dumped == set(KEYS) - keys_in(slots)
+            assert f"it lacks the slots {slots[0][0]}-".encode() in dump[:200]
 
         assert "does not answer" in refusal(asked, number, ACCEPT)
         assert ACCEPT in refusal(asked, number, "--stopped", gone)
@@ -59,6 +67,35 @@ def test_a_lost_group_is_left_out_and_then_forced_from_its_last_copy(cluster_of,
     with restored:
         values = restored.nodes[1].call("MGET", *KEYS)
         assert {key for key, value in zip(KEYS, values) if value is None} == keys_in(slots)
+
+
+def test_commands_that_need_a_lost_group_lock_no_other(cluster_of):
+    with cluster_of(4, groups=3, copies=1, command_timeout_ms=1500) as cluster:
+        cluster.wait_for_slots()
+        groups = cluster.groups()[1:]
+        lost = next(group for group in groups if group["voters"] != groups[0]["voters"])
+        healthy, missing = (min(keys_in(group["slots"])) for group in (groups[0], lost))
+        asked = cluster.nodes[groups[0]["voters"][0]]
+        asked.call("SET", healthy, "value")
+        cluster.kill(lost["voters"][0])
+        cluster.wait(lambda: not asked.metric(f'group_leader{{group="{lost["group"]}"}}'),
+                     "the node knows of no leader")
+
+        def log_position():
+            return asked.metric('group_applied_index{group="2"}')
+
+        before = log_position()
+        requests = [[("MSET", healthy, 1, missing, 2)], [("DEL", healthy, missing)], [("FLUSHDB",)],
+                    [("MULTI",), ("INCR", missing), ("APPEND", healthy, "s"), ("EXEC",)]]
+        clients = [asked.client() for _ in requests]
+        for client, commands in zip(clients, requests):
+            client.send(b"".join(encode(*command) for command in commands))
+        for client, commands in zip(clients, requests):
+            with client, pytest.raises(ReplyError, match="nothing was executed"):
+                for _ in commands:
+                    client.reply()
+        assert log_position() == before, "a lock is an entry of the log"
+        assert asked.call("GET", healthy) == b"value"
 
 
 def test_a_node_behind_a_broken_link_does_not_pass_as_stopped(cluster_of):

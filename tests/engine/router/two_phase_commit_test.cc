@@ -77,7 +77,13 @@ class TwoPhaseCommitTest : public ::testing::Test {
   }
   TwoPhaseCommit make(GroupId coordinator) {
     const Backoff backoff(time_, time_, random_, policy_, time_.now() + policy_.call_timeout);
-    return {{[this](GroupId id) -> GroupChannel& { return group(id); }, map_, backoff, {}, skips_},
+    return {{[this](GroupId id) -> GroupChannel& { return group(id); },
+             map_,
+             backoff,
+             {},
+             skips_,
+             {},
+             leaders_},
             {coordinator, group(coordinator)},
             request_,
             Naming::kHere};
@@ -91,6 +97,7 @@ class TwoPhaseCommitTest : public ::testing::Test {
   RetryPolicy policy_;
   SlotMap map_;
   std::function<bool(GroupId)> skips_;
+  LeaderHints leaders_;
   Request request_ = one_command({"MSET", "a", "1", "b", "2", "c", "3"});
   Sends sends_;
   std::deque<Outcome> answers_;
@@ -110,6 +117,24 @@ TEST_F(TwoPhaseCommitTest, LocksInAscendingOrderAndGivesEachParticipantItsWriteS
                            {3, decide()},
                            {1, finish("for a")},
                            {2, finish("for b")}}));
+}
+
+TEST_F(TwoPhaseCommitTest, LocksNothingWhileOneOfItsGroupsHasNoLeader) {
+  answers_ = {unknown()};
+  for (const std::uint64_t lost : {2U, 3U}) {
+    sends_.clear();
+    leaders_ = {[lost](GroupId id) { return id.value == lost; }, [] { return 3U; }};
+    EXPECT_EQ(commit().kind, Outcome::Kind::kFailed);
+    EXPECT_EQ(make(kMetaGroup).commit_everywhere().kind, Outcome::Kind::kFailed);
+    EXPECT_EQ(sends_, (Sends{{lost, {"DBSIZE"}}, {lost, {"DBSIZE"}}}));
+  }
+}
+
+TEST_F(TwoPhaseCommitTest, GoesOnIfAGroupWithoutAKnownLeaderAnswers) {
+  leaders_.is_leaderless = [](GroupId id) { return id.value == 2; };
+  answers_ = {busy(), bulk("of a"), bulk("of b"),
+              outcomes::of(Reply::array({Reply::ok(), Reply::bulk("for all")}))};
+  EXPECT_EQ(commit().reply, Reply::ok());
 }
 
 TEST_F(TwoPhaseCommitTest, IsCertainlyNotExecutedAfterAPrepareOfUnknownFate) {
