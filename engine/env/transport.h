@@ -98,6 +98,10 @@ class Responder {
   virtual void reply(ClientReply&& reply) = 0;
   // False: whoever asked is gone, as far as can be told at once.
   virtual bool wanted() const { return true; }
+  // Asked before an element is popped for a blocked client. kPresent counts it as on its way.
+  // kInDoubt: the client's node is being asked whether it lives, so ask again soon.
+  enum class Presence : std::uint8_t { kPresent, kInDoubt, kAbsent };
+  virtual Presence reserve_delivery() { return Presence::kPresent; }
 
   std::uint32_t max_elements = 0;  // of its request
 };

@@ -34,6 +34,7 @@ class LossyRequests::LosingResponder final : public Responder {
     responder_->reply(ClientReply{});
   }
   bool wanted() const override { return responder_->wanted(); }
+  Presence reserve_delivery() override { return responder_->reserve_delivery(); }
 
  private:
   LossyRequests& owner_;

@@ -27,6 +27,7 @@ class RequestRules::Watcher final : public Responder {
     responder_->reply(std::move(reply));
   }
   bool wanted() const override { return responder_->wanted(); }
+  Presence reserve_delivery() override { return responder_->reserve_delivery(); }
 
  private:
   RequestRules& rules_;

@@ -67,3 +67,24 @@ def test_a_split_a_drain_a_merge_and_a_removal(cluster_of):
         removed = cluster.leader_of(2)
         clients_outlast(cluster, lambda: cluster.remove(removed, via=removed % 4 + 1),
                         leaving=removed)
+
+
+def test_a_node_that_falls_silent_loses_only_the_element_in_flight(cluster_of):
+    with cluster_of(3) as cluster:
+        leader = cluster.nodes[cluster.leader()]
+        silent, healthy = (cluster.nodes[number] for number in cluster.followers())
+        workers = [silent.client() for _ in range(12)] + [healthy.client()]
+        for worker in workers:
+            worker.send(encode("BLPOP", "jobs", 0))
+            time.sleep(0.05)  # so that they queue in this order
+        cluster.pause(silent.id)
+        time.sleep(0.1)
+        leader.call("RPUSH", "jobs", *range(10))
+        for job in range(10, 20):
+            leader.call("RPUSH", "jobs", job)
+        assert workers[-1].reply() == [b"jobs", b"1"]
+        assert leader.call("LRANGE", "jobs", 0, -1) == [b"%d" % job for job in range(2, 20)]
+        # It was not dead after all, so its clients get their elements.
+        cluster.resume(silent.id)
+        jobs = {int(worker.reply()[1]) for worker in workers[:-1]}
+        assert jobs == {0, *range(2, 13)}

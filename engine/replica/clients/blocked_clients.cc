@@ -19,6 +19,8 @@ const SizeKnob kMaxChangedKeys{"blocking-changed-keys", 10'000, 1};
 // Those who waited at the last leader are back within this time: a client's longest back-off, and a
 // few round trips. Otherwise the first to return would be served, not the longest waiting.
 constexpr Duration kReturnTime = milliseconds(250);
+// How often a queue that stands still for a node in doubt asks whether the node has answered.
+constexpr Duration kPresencePollInterval = milliseconds(1);
 
 }  // namespace
 
@@ -374,8 +376,14 @@ void BlockedClients::propose_first(const Now& now, const std::string& key, const
     if (line == nullptr || line->places.empty()) return;
     const auto first = blocked_.find(defect(Defect::kNewestWaiterServed) ? *line->places.rbegin()
                                                                          : *line->places.begin());
-    if (!first->second.responder->wanted()) {
+    Responder& client = *first->second.responder;
+    const Responder::Presence presence =
+        client.wanted() ? client.reserve_delivery() : Responder::Presence::kAbsent;
+    if (presence == Responder::Presence::kAbsent) {
       answer(first, ClientReply{});
+    } else if (presence == Responder::Presence::kInDoubt) {
+      retry_ = std::min(retry_, now.mono + kPresencePollInterval);
+      return note_written(key);
     } else if (propose(now, first)) {
       --count;
     } else {

@@ -11,6 +11,9 @@
 // log: they get their elements with its commit, before any other client sees them. Other additions
 // are noticed when the write has been applied, one commit later.
 //
+// A queue stands still while the leader asks whether its first client's node still lives
+// (Responder::reserve_delivery).
+//
 // While a transaction over groups has locked a key's slot, the key's queues stand still. They are
 // served right behind the unlock.
 #pragma once
@@ -183,7 +186,7 @@ class BlockedClients final : public ChangeListener {
   // New ones that await the end of a long command, each with its deadline.
   std::vector<std::pair<RequestName, Instant>> postponed_;
   bool all_changed_ = false;
-  Instant retry_ = kNever;  // the log had no room, or it was too early
+  Instant retry_ = kNever;  // the log had no room, a node is in doubt, or it was too early
   Term led_;                // the last term in which this node was seen to lead
   Instant serves_from_;     // in that term
 };

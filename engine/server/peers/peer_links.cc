@@ -247,7 +247,19 @@ void PeerLinks::receive_request(NodeId from, ClientRequest&& request,
     note_message(from);
   if (request.target && request.kind != ClientRequest::Kind::kTransfer)
     return pass_on(std::move(request), std::move(responder));
+  if (request.kind == ClientRequest::Kind::kWait)
+    responder = pops_.guard(from, std::move(responder));
   handler_->on_request(std::move(request), std::move(responder));
+}
+
+void PeerLinks::ping(NodeId node, Instant deadline) {
+  ClientRequest request;
+  request.kind = ClientRequest::Kind::kStatus;
+  request.group = kMetaGroup;
+  call_through(NodeId{}, node, std::move(request), deadline,
+               [this, node](const Result<ClientReply>& answer) {
+                 if (answer) note_message(node);
+               });
 }
 
 // The second hop is always direct, so no request travels in a circle.

@@ -14,6 +14,7 @@
 #include "engine/env/transport.h"
 #include "engine/server/peers/cluster_identity.h"
 #include "engine/server/peers/detours.h"
+#include "engine/server/peers/pop_window.h"
 
 namespace synchrodb {
 
@@ -131,6 +132,7 @@ class PeerLinks : public Transport, private Detours::Links {
   NodeId relay_for(NodeId to, const ClientRequest& request) const;
   void begin_call(PendingCall call, ClientRequest&& request);
   void pass_on(ClientRequest&& request, std::shared_ptr<Responder> responder);
+  void ping(NodeId node, Instant deadline);
   void name_leader_behind_detour(GroupId group, Result<ClientReply>& result);
 
   Result<> check_peer(const Hello& hello, NodeId expected);
@@ -159,6 +161,8 @@ class PeerLinks : public Transport, private Detours::Links {
   Instant next_look_ = kNever;
   Instant next_look_at_waits_;
   bool watching_deadlines_ = false;
+  PopWindow pops_{{[this] { return turn_began(); }, [this](NodeId node) { return heard_[node]; },
+                   [this](NodeId node, Instant deadline) { ping(node, deadline); }}};
 };
 
 }  // namespace synchrodb
