@@ -136,6 +136,7 @@ TrafficFacts CommandContext::traffic() {
   TrafficFacts facts;
   facts.connections = counters.connections;
   facts.rejected_connections = counters.rejected;
+  facts.evicted_clients = counters.evicted;
   facts.input_bytes = counters.input_bytes;
   facts.output_bytes = counters.output_bytes;
   facts.socket_reads = counters.reads;

@@ -235,6 +235,7 @@ int run_grpc_server(const GrpcOptions& options) {
   signal(SIGPIPE, SIG_IGN);
   // Debian's abseil checks the order of all locks, and gRPC makes new ones for every call.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+  const KjLog kj_log;
   GrpcServer server(options);
   return server.run();
 }

@@ -1,54 +1,68 @@
 #include "net/log/log.h"
 
-#define SPDLOG_FMT_EXTERNAL
-#include <spdlog/sinks/basic_file_sink.h>
-#include <spdlog/sinks/dist_sink.h>
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
+#include <fcntl.h>
+#include <unistd.h>
 
-#include <memory>
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+#include <filesystem>
 #include <nlohmann/json.hpp>
+#include <system_error>
+
+#include "net/log/line_writer.h"
 
 namespace synchrodb::net {
 namespace {
 
-spdlog::level::level_enum native(LogLevel level) {
-  switch (level) {
-    case LogLevel::kTrace:
-      return spdlog::level::trace;
-    case LogLevel::kDebug:
-      return spdlog::level::debug;
-    case LogLevel::kInfo:
-      return spdlog::level::info;
-    case LogLevel::kWarning:
-      return spdlog::level::warn;
-    case LogLevel::kError:
-      return spdlog::level::err;
-    case LogLevel::kOff:
-      break;
-  }
-  return spdlog::level::off;
-}
-
+// Only open_log() writes `file` and `file_fd`, before other threads log.
 struct Log {
-  // Its one sink can be replaced while other threads log.
-  std::shared_ptr<spdlog::sinks::dist_sink_mt> sinks =
-      std::make_shared<spdlog::sinks::dist_sink_mt>(
-          std::vector<spdlog::sink_ptr>{std::make_shared<spdlog::sinks::stderr_sink_mt>()});
-  std::shared_ptr<spdlog::logger> logger = std::make_shared<spdlog::logger>("synchrodb", sinks);
+  std::atomic<LogFormat> format = LogFormat::kText;
+  std::atomic<LogLevel> level = LogLevel::kInfo;
+  std::atomic<LineWriter*> to_stderr = nullptr;
+  std::atomic<LineWriter*> to_file = nullptr;
   std::string file;
-  LogFormat format = LogFormat::kText;
-  LogLevel level = LogLevel::kInfo;
+  int file_fd = -1;
 };
 
+// It is never destroyed, because threads may log while the process exits.
 Log& the_log() {
-  static Log log;
+  static Log& log = *new Log;
   return log;
 }
 
-// The pattern puts time and level in front; the rest of a line is ours.
-constexpr const char* kTextPattern = "%Y-%m-%dT%H:%M:%S.%fZ %-7l %v";
-constexpr const char* kJsonPattern = R"({"time":"%Y-%m-%dT%H:%M:%S.%fZ","level":"%l",%v})";
+std::string level_name(LogLevel level) {
+  switch (level) {
+    case LogLevel::kTrace:
+      return "trace";
+    case LogLevel::kDebug:
+      return "debug";
+    case LogLevel::kInfo:
+      return "info";
+    case LogLevel::kWarning:
+      return "warning";
+    case LogLevel::kError:
+    case LogLevel::kOff:
+      break;
+  }
+  return "error";
+}
+
+std::string timestamp() {
+  std::timespec now{};
+  std::timespec_get(&now, TIME_UTC);
+  std::tm parts{};
+  ::gmtime_r(&now.tv_sec, &parts);
+  char seconds_text[32];
+  std::strftime(seconds_text, sizeof seconds_text, "%Y-%m-%dT%H:%M:%S", &parts);
+  char text[64];
+  std::snprintf(text, sizeof text, "%s.%06ldZ", seconds_text, now.tv_nsec / 1000);
+  return text;
+}
 
 std::string json_string(std::string_view text) {
   return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
@@ -80,56 +94,143 @@ std::string json_line(std::string_view topic, std::string_view event,
   return line;
 }
 
-std::unique_ptr<spdlog::formatter> formatter_for(LogFormat format) {
-  return std::make_unique<spdlog::pattern_formatter>(
-      format == LogFormat::kText ? kTextPattern : kJsonPattern, spdlog::pattern_time_type::utc);
+std::string format_line(LogLevel level, std::string_view topic, std::string_view event,
+                        std::initializer_list<LogField> fields) {
+  constexpr std::size_t kLevelWidth = 7;
+  std::string name = level_name(level);
+  if (the_log().format != LogFormat::kText) {
+    return R"({"time":")" + timestamp() + R"(","level":")" + name + "\"," +
+           json_line(topic, event, fields) + "}\n";
+  }
+  name.resize(kLevelWidth, ' ');
+  return timestamp() + " " + name + " " + text_line(topic, event, fields) + "\n";
 }
 
-Result<> write_to(const std::string& file, LogFormat format) {
-  if (file.empty()) return {};
-  try {
-    auto sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
-    sink->set_formatter(formatter_for(format));
-    the_log().sinks->set_sinks({std::move(sink)});
-  } catch (const spdlog::spdlog_ex& failure) {
-    return Error{ErrorCode::kInvalid, "logfile: " + std::string(failure.what())};
+std::string notice_of_dropped(std::uint64_t lines) {
+  return format_line(LogLevel::kWarning, "log", "lines were dropped: the output did not take them",
+                     {{"lines", lines}});
+}
+
+void drain_log() {
+  for (const LineWriter* writer : {the_log().to_file.load(), the_log().to_stderr.load()}) {
+    if (writer != nullptr) writer->drain();
   }
-  the_log().file = file;
-  return {};
+}
+
+LineWriter& stderr_writer() {
+  static LineWriter& writer = []() -> LineWriter& {
+    LineWriter& started = LineWriter::start(STDERR_FILENO, notice_of_dropped);
+    the_log().to_stderr = &started;
+    std::atexit(drain_log);
+    return started;
+  }();
+  return writer;
+}
+
+// Failed assertions, the C++ runtime and libraries print to `stderr`. If that blocked, a process
+// that is about to end would hang instead, and nothing would restart it.
+void queue_stderr_stream() {
+  cookie_io_functions_t functions{};
+  functions.write = [](void*, const char* bytes, std::size_t size) {
+    stderr_writer().add(std::string(bytes, size));
+    return static_cast<ssize_t>(size);
+  };
+  std::FILE* stream = ::fopencookie(nullptr, "w", functions);
+  if (stream == nullptr) return;
+  std::setvbuf(stream, nullptr, _IOLBF, BUFSIZ);
+  stderr = stream;
+}
+
+// A handler that is there already, such as a sanitizer's, stays.
+void drain_before_fatal_signals() {
+  struct sigaction action {};
+  action.sa_handler = [](int number) {
+    drain_log();
+    std::raise(number);
+  };
+  action.sa_flags = static_cast<int>(SA_RESETHAND);
+  for (const int number : {SIGABRT, SIGSEGV, SIGBUS, SIGILL, SIGFPE}) {
+    struct sigaction before {};
+    if (::sigaction(number, nullptr, &before) == 0 && before.sa_handler == SIG_DFL) {
+      ::sigaction(number, &action, nullptr);
+    }
+  }
+}
+
+Result<int> open_log_file(const std::filesystem::path& path) {
+  std::error_code ignored;
+  std::filesystem::create_directories(path.parent_path(), ignored);
+  // To open a named pipe only for writing would wait for a reader.
+  const int access = std::filesystem::is_fifo(path, ignored) ? O_RDWR : O_WRONLY;
+  const int fd = ::open(path.c_str(), access | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+  if (fd >= 0) return fd;
+  const std::string why = std::strerror(errno);
+  return Error{ErrorCode::kInvalid, "logfile: cannot open " + path.string() + ": " + why};
+}
+
+void replace_log_file() {
+  const Result<int> fd = open_log_file(the_log().file);
+  if (!fd) {
+    return log_event(LogLevel::kError, "server", "the log goes on in its old file",
+                     {{"why", fd.error().message}});
+  }
+  ::dup3(fd.value(), the_log().file_fd, O_CLOEXEC);
+  ::close(fd.value());
 }
 
 }  // namespace
 
 Result<> open_log(const std::string& file, LogFormat format, LogLevel level) {
-  if (Result<> opened = write_to(file, format); !opened) return opened;
   Log& log = the_log();
   log.format = format;
-  log.logger->set_formatter(formatter_for(format));
-  log.logger->flush_on(spdlog::level::info);
-  set_log_level(level);
+  log.level = level;
+  stderr_writer();
+  queue_stderr_stream();
+  drain_before_fatal_signals();
+  if (file.empty()) return {};
+  const Result<int> fd = open_log_file(file);
+  if (!fd) return fd.error();
+  log.file = file;
+  log.file_fd = fd.value();
+  log.to_file = &LineWriter::start(fd.value(), notice_of_dropped);
   return {};
 }
 
-Result<> reopen_log() {
-  return write_to(the_log().file, the_log().format);
+void reopen_log() {
+  if (LineWriter* writer = the_log().to_file) writer->run_in_thread(replace_log_file);
 }
 
 void set_log_level(LogLevel level) {
   the_log().level = level;
-  the_log().logger->set_level(native(level));
 }
 
 LogLevel log_level() {
   return the_log().level;
 }
 
+std::uint64_t dropped_log_lines() {
+  std::uint64_t lines = 0;
+  for (const LineWriter* writer : {the_log().to_file.load(), the_log().to_stderr.load()}) {
+    if (writer != nullptr) lines += writer->dropped();
+  }
+  return lines;
+}
+
 void log_event(LogLevel level, std::string_view topic, std::string_view event,
                std::initializer_list<LogField> fields) {
-  Log& log = the_log();
-  if (!log.logger->should_log(native(level))) return;
-  const std::string line = log.format == LogFormat::kText ? text_line(topic, event, fields)
-                                                          : json_line(topic, event, fields);
-  log.logger->log(native(level), "{}", line);
+  if (level < log_level() || level == LogLevel::kOff) return;
+  LineWriter* to_file = the_log().to_file;
+  LineWriter& writer = to_file != nullptr ? *to_file : stderr_writer();
+  writer.add(format_line(level, topic, event, fields));
+  if (level >= LogLevel::kInfo) writer.await_briefly();
+}
+
+void KjLog::logMessage(kj::LogSeverity severity, const char* file, int line, int,
+                       kj::String&& text) {
+  log_event(
+      severity >= kj::LogSeverity::ERROR ? LogLevel::kError : LogLevel::kWarning, "kj",
+      "a library reports",
+      {{"at", std::string(file) + ":" + std::to_string(line)}, {"text", std::string(text.cStr())}});
 }
 
 }  // namespace synchrodb::net

@@ -13,6 +13,7 @@
 #include "engine/placement/shard_state.h"
 #include "engine/server/admin/shard_administration.h"
 #include "engine/server/monitor/monitor.h"
+#include "net/log/log.h"
 
 namespace synchrodb::net {
 namespace {
@@ -80,6 +81,9 @@ void add_resp(Families& out, const RespServer& resp, const RespCounters& c) {
   out.counter("synchrodb_idle_closed_total", "Connections closed for idleness.", c.closed_idle);
   out.counter("synchrodb_output_limit_closed_total",
               "Connections closed because their replies outgrew the limit.", c.closed_output_limit);
+  out.counter("synchrodb_evicted_clients_total",
+              "Connections closed because all clients' buffers outgrew maxmemory-clients.",
+              c.evicted);
   out.counter("synchrodb_unknown_outcomes_total",
               "Connections closed because the outcome of a write was unknown.",
               c.closed_unknown_outcome);
@@ -333,6 +337,8 @@ std::string metrics_text(const ServerParts& parts, const NetworkParts& network) 
              {"cluster", to_hex(parts.identity.cluster)},
              {"version", parts.identity.software}});
   add_resp(out, *parts.resp, parts.resp->counters());
+  out.counter("synchrodb_log_lines_dropped_total",
+              "Lines that the log file or standard error did not take.", dropped_log_lines());
   add_errors(out, parts.commands->statistics());
   add_peers(out, network.links);
   add_rpc(out, network.rpc);

@@ -292,10 +292,7 @@ void ServerProcess::watch_signals() {
 void ServerProcess::watch_hangups() {
   while (true) {
     loop_.await(loop_.io().unixEventPort.onSignal(SIGHUP));
-    if (const Result<> reopened = reopen_log(); !reopened) {
-      log_event(LogLevel::kError, "server", "the log goes on in its old file",
-                {{"why", reopened.error().message}});
-    }
+    reopen_log();
     renew_certificates();
   }
 }
@@ -322,6 +319,7 @@ int run_server(const ServerStart& start) {
   kj::UnixEventPort::captureSignal(SIGINT);
   kj::UnixEventPort::captureSignal(SIGHUP);
   signal(SIGPIPE, SIG_IGN);
+  const KjLog kj_log;
   ServerProcess server(start);
   return server.run();
 }

@@ -54,10 +54,32 @@ void Deliveries::add(Message message) {
   waiting_bytes_ += bytes_of(message);
   if (waiting_bytes_ > kMaxWaitingBytes) return close("it does not read its messages");
   waiting_.push_back(std::move(message));
+  if (const Delivery* delivery = std::get_if<Delivery>(&waiting_.back())) {
+    shared_bytes_ += ClientMemory::shared_bytes_of(*delivery->message);
+    connection_.memory.hold(*delivery->message);
+  }
+  count_memory();
   if (fiber_ == nullptr) {
     fiber_ = host_.fibers().spawn("deliveries", [self = shared_from_this()] { self->run(); });
   }
   news_.set();
+}
+
+Reply Deliveries::take_oldest() {
+  Message message = std::move(waiting_.front());
+  waiting_.pop_front();
+  waiting_bytes_ -= bytes_of(message);
+  if (const Delivery* delivery = std::get_if<Delivery>(&message)) {
+    shared_bytes_ -= ClientMemory::shared_bytes_of(*delivery->message);
+    if (!ended_) connection_.memory.release_oldest();
+  }
+  return told(std::move(message));
+}
+
+void Deliveries::count_memory() {
+  if (ended_) return;
+  connection_.memory.set(ClientMemory::Buffer::kMessages,
+                         waiting_bytes_ - shared_bytes_ + output_.size());
 }
 
 void Deliveries::on_gap() {
@@ -65,7 +87,9 @@ void Deliveries::on_gap() {
 }
 
 void Deliveries::close(const char* why) {
-  if (!std::exchange(ended_, true)) connection_.close(why);
+  if (std::exchange(ended_, true)) return;
+  connection_.memory.close();
+  connection_.close(why);
 }
 
 void Deliveries::hold(RespVersion version) {
@@ -80,8 +104,8 @@ void Deliveries::release() {
 
 std::vector<Reply> Deliveries::take_waiting() {
   std::vector<Reply> messages;
-  for (Message& message : std::exchange(waiting_, {})) messages.push_back(told(std::move(message)));
-  waiting_bytes_ = 0;
+  while (!waiting_.empty()) messages.push_back(take_oldest());
+  count_memory();
   return messages;
 }
 
@@ -90,7 +114,7 @@ void Deliveries::let_write() {
 }
 
 void Deliveries::end() {
-  ended_ = true;
+  if (!std::exchange(ended_, true)) connection_.memory.close();
   if (fiber_ != nullptr) host_.fibers().cancel(fiber_);
 }
 
@@ -106,7 +130,8 @@ void Deliveries::run() {
     try {
       write();
     } catch (const ConnectionBroken&) {
-      ended_ = true;  // whoever reads from the connection learns why
+      // Whoever reads from the connection learns why.
+      if (!std::exchange(ended_, true)) connection_.memory.close();
     }
     writing_ = false;
     written_.set();
@@ -117,10 +142,9 @@ void Deliveries::run() {
 
 void Deliveries::print_some() {
   while (!waiting_.empty() && output_.size() < kPrintedAtOnce) {
-    waiting_bytes_ -= bytes_of(waiting_.front());
-    print(told(std::move(waiting_.front())), version_, output_);
-    waiting_.pop_front();
+    print(take_oldest(), version_, output_);
   }
+  count_memory();
 }
 
 void Deliveries::write() {
@@ -132,6 +156,7 @@ void Deliveries::write() {
   }
   output_.clear();
   if (output_.capacity() > 2 * kPrintedAtOnce) output_.shrink_to_fit();
+  count_memory();
   if (!ended_) connection_.written(bytes);
 }
 

@@ -15,6 +15,7 @@
 #include "engine/env/sync.h"
 #include "engine/requests/reply.h"
 #include "engine/resp/printer.h"
+#include "engine/server/clients/client_memory.h"
 #include "engine/server/host/client_stream.h"
 #include "engine/server/host/host.h"
 
@@ -26,10 +27,11 @@ class Deliveries final : public Subscriber, public std::enable_shared_from_this<
   static constexpr std::size_t kMaxWaitingBytes = std::size_t{32} << 20;
 
   // `close`: ends the connection soon, and why; must not park. `written` is told of bytes that have
-  // left. Neither is called after end().
+  // left; `memory` counts what waits. None of them is used after end().
   struct Connection {
     std::function<void(const char* why)> close;
     std::function<void(std::size_t bytes)> written;
+    ClientMemory::Account& memory;
   };
   Deliveries(Host& host, std::shared_ptr<ClientStream> stream, Connection connection);
 
@@ -60,6 +62,8 @@ class Deliveries final : public Subscriber, public std::enable_shared_from_this<
   using Message = std::variant<Delivery, Reply>;
 
   void add(Message message);
+  Reply take_oldest();
+  void count_memory();
   void close(const char* why);
   void run();
   void print_some();
@@ -73,6 +77,7 @@ class Deliveries final : public Subscriber, public std::enable_shared_from_this<
   Fiber* fiber_ = nullptr;  // null: there was nothing to deliver yet, or it has ended
   std::deque<Message> waiting_;
   std::size_t waiting_bytes_ = 0;
+  std::size_t shared_bytes_ = 0;  // the part of them that other subscribers may hold too
   std::string output_;
   RespVersion version_ = RespVersion::k2;
   bool held_ = false;

@@ -48,6 +48,13 @@ std::vector<std::string> copy_in_turns(std::span<const std::string_view> words,
   return copies;
 }
 
+std::size_t memory_of(std::span<const std::string_view> words) {
+  constexpr std::size_t kWordOverhead = 32;
+  std::size_t bytes = kWordOverhead;
+  for (const std::string_view word : words) bytes += kWordOverhead + word.size();
+  return bytes;
+}
+
 bool is_http(std::string_view first_word) {
   return equals_ignoring_case(first_word, "post") || equals_ignoring_case(first_word, "host:");
 }
@@ -60,6 +67,7 @@ RespConnection::RespConnection(RespServer& server, std::unique_ptr<ClientStream>
       host_(server.host_),
       stream_(std::move(stream)),
       fiber_(host_.fibers().current()),
+      memory_(server.memory_, client_),
       tracking_(server.commands_.tracking(), [this](const StaleKeys& stale) { tell_stale(stale); }),
       parser_(limits_of(server.options_)),
       connection_(server.gateway_, client_.session, host_.clock(),
@@ -78,9 +86,9 @@ RespConnection::RespConnection(RespServer& server, std::unique_ptr<ClientStream>
   client_.created = client_.last_interaction = host_.now();
   deliveries_ = std::make_shared<Deliveries>(
       host_, stream_,
-      Deliveries::Connection{
-          [this](const char* why) { close_subscriber(why); },
-          [this](std::size_t bytes) { server_.counters_.output_bytes += bytes; }});
+      Deliveries::Connection{[this](const char* why) { close_subscriber(why); },
+                             [this](std::size_t bytes) { server_.counters_.output_bytes += bytes; },
+                             memory_});
   client_.subscriber = deliveries_.get();
   client_.push = [this](Reply message) { deliveries_->push(std::move(message)); };
   client_.tracking = &tracking_;
@@ -153,6 +161,7 @@ std::size_t RespConnection::receive() {
   const std::span<char> space = parser_.writable();
   client_.query_bytes = parser_.pending_bytes();
   client_.total_bytes = kObjectBytes + parser_.memory_bytes() + output_.capacity();
+  count_input();
   std::optional<std::size_t> read;
   do {
     read = stream_->read(space.data(), space.size(), idle_deadline());
@@ -232,6 +241,7 @@ void RespConnection::handle(const std::span<const std::string_view>& words) {
   const bool about_next = tracking_.on() && equals_ignoring_case(argv[0], "client");
   execute(std::move(argv), waits);
   if (connection_.lost()) return;
+  queued_bytes_ = client_.session.in_transaction() ? queued_bytes_ + memory_of(words) : 0;
   if (!about_next && !client_.session.in_transaction()) tracking_.end_exception();
   note_manner();
   parser_.set_authenticated(!server_.commands_.needs_password(client_));
@@ -390,8 +400,15 @@ void RespConnection::note_manner() {
 // What is printed leaves piece by piece, so that a client that takes it is never far behind.
 void RespConnection::print_replies() {
   await_counted();
+  const bool large = connection_.reply_bytes() > ClientMemory::kFreeBytes;
   std::vector<Reply> replies = connection_.take_replies();
   YieldingBudget budget(host_.clock(), host_.fibers());
+  // All of them stay in memory while the client is slow to take the first.
+  std::vector<std::size_t> sizes;
+  if (large) {
+    for (const Reply& reply : replies)
+      unprinted_bytes_ += sizes.emplace_back(bytes_of(reply, &budget));
+  }
   const Outlet outlet{kSentAtOnce, [this] {
                         send();
                         let_others_run();
@@ -399,10 +416,14 @@ void RespConnection::print_replies() {
   for (std::size_t i = 0; i < replies.size() && !client_.close_at_once; ++i) {
     const Manner manner = i < manners_.size() ? manners_[i] : Manner{true, RespVersion::k2};
     const bool sent = manner.sent || replies[i].kind() == Reply::Kind::kPush;
-    if (!sent || over_output_limit(replies[i])) continue;
-    print(replies[i], manner.version, output_, outlet);
+    if (sent && !over_output_limit(large ? sizes[i] : bytes_of(replies[i], &budget))) {
+      print(replies[i], manner.version, output_, outlet);
+    }
     discard(replies[i], &budget);
+    if (large) unprinted_bytes_ -= sizes[i];
   }
+  unprinted_bytes_ = 0;
+  if (large) count_replies();
   connection_.reuse(std::move(replies));
   manners_.clear();
 }
@@ -412,11 +433,10 @@ void RespConnection::let_others_run() {
 }
 
 // Whether so much would wait for the client then; the connection is to be closed.
-bool RespConnection::over_output_limit(const Reply& reply) {
+bool RespConnection::over_output_limit(std::size_t reply_bytes) {
   const auto limit =
       static_cast<std::size_t>(server_.options_.limits.client_output_buffer_limit_bytes);
-  YieldingBudget budget(host_.clock(), host_.fibers());
-  const std::size_t bytes = output_.size() + bytes_of(reply, &budget);
+  const std::size_t bytes = output_.size() + reply_bytes;
   if (limit == 0 || bytes <= limit) return false;
   ++server_.counters_.closed_output_limit;
   client_.close_at_once = true;
@@ -425,9 +445,19 @@ bool RespConnection::over_output_limit(const Reply& reply) {
   return true;
 }
 
+void RespConnection::count_input() {
+  memory_.set(ClientMemory::Buffer::kInput, parser_.memory_bytes() + queued_bytes_);
+}
+
+void RespConnection::count_replies() {
+  memory_.set(ClientMemory::Buffer::kReplies, unprinted_bytes_ + output_.size());
+}
+
 void RespConnection::send() {
   if (client_.close_at_once) return;
   if (output_.empty()) return let_deliver();
+  count_replies();
+  if (client_.close_at_once) return;
   deliveries_->let_write();
   ++server_.counters_.writes;
   for (std::string_view rest = output_; !rest.empty();) {
@@ -437,6 +467,7 @@ void RespConnection::send() {
   client_.output_bytes = 0;
   output_.clear();
   if (output_.capacity() > kKeptOutput) output_.shrink_to_fit();
+  count_replies();
   let_deliver();
 }
 
@@ -455,6 +486,7 @@ void RespConnection::post() {
   server_.counters_.output_bytes += output_.size();
   client_.last_interaction = host_.turn_began();
   output_.clear();
+  count_replies();
   let_deliver();
 }
 

@@ -69,7 +69,9 @@ class RespConnection {
   void push_stale(const StaleKeys& stale, bool for_another);
   void print_replies();
   void let_others_run();
-  bool over_output_limit(const Reply& reply);
+  bool over_output_limit(std::size_t reply_bytes);
+  void count_input();
+  void count_replies();
   void send();
   std::size_t send_some(std::string_view bytes);
   void post();
@@ -82,12 +84,15 @@ class RespConnection {
   std::shared_ptr<Deliveries> deliveries_;
   Fiber* fiber_;
   ClientState client_;
+  ClientMemory::Account memory_;
   TrackingClient tracking_;
   RequestParser parser_;
   Connection connection_;
   std::vector<Manner> manners_;
   std::string output_;
-  std::shared_ptr<Event> news_;  // for a command that waits; null: none has
+  std::size_t unprinted_bytes_ = 0;  // of the replies that print_replies() has taken
+  std::size_t queued_bytes_ = 0;     // of the commands of the open transaction
+  std::shared_ptr<Event> news_;      // for a command that waits; null: none has
   bool takes_ = false;
   bool busy_ = false;
   bool misunderstood_ = false;  // what the client sends cannot be told apart any more

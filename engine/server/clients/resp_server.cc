@@ -39,6 +39,8 @@ RespServer::RespServer(Host& host, Gateway& gateway, ServerCommands& commands,
       commands_(commands),
       options_(options),
       redirect_(std::move(redirect)),
+      memory_(host.clock(), options.limits.maxmemory_clients_bytes,
+              [this](ClientState& client, std::size_t bytes) { evict(client, bytes); }),
       last_id_(base_of_client_ids(node)) {}
 
 RespServer::~RespServer() = default;
@@ -88,6 +90,14 @@ std::vector<ClientState*> RespServer::clients() const {
   all.reserve(connections_.size());
   for (const auto& [id, connection] : connections_) all.push_back(&connection->client());
   return all;
+}
+
+void RespServer::evict(ClientState& client, std::size_t bytes) {
+  ++counters_.evicted;
+  host_.log(LogLevel::kWarning, "resp", "closed: all clients together are over maxmemory-clients",
+            {{"client", client.address}, {"bytes", bytes}});
+  client.close_at_once = true;
+  close(client);
 }
 
 void RespServer::close(ClientState& client) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "engine/connection/connection.h"
+#include "engine/server/clients/client_memory.h"
 #include "engine/server/commands/server_commands.h"
 #include "engine/server/host/client_stream.h"
 #include "engine/server/host/host.h"
@@ -33,6 +34,7 @@ struct RespCounters {
   std::uint64_t closed_idle = 0;
   std::uint64_t closed_output_limit = 0;
   std::uint64_t closed_unknown_outcome = 0;
+  std::uint64_t evicted = 0;
 };
 
 class RespServer {
@@ -76,12 +78,15 @@ class RespServer {
  private:
   friend class RespConnection;
 
+  void evict(ClientState& client, std::size_t bytes);
+
   Host& host_;
   Gateway& gateway_;
   std::unique_ptr<WriteCombiner> combiner_;
   ServerCommands& commands_;
   const ServerOptions& options_;
   Redirect redirect_;
+  ClientMemory memory_;
   std::map<std::uint64_t, class RespConnection*> connections_;
   std::uint64_t last_id_;
   bool accepting_ = true;

@@ -128,6 +128,15 @@ constexpr std::array kRows{
                .example = "32mb",
                .help = "replies that one client has not taken; beyond it the client is "
                        "disconnected; 0: no limit"},
+    OptionSpec{.name = "maxmemory-clients",
+               .group = kLimits,
+               .domain = memory(0, kAny),
+               .field = at<&S::limits, &LimitSettings::maxmemory_clients_bytes>,
+               .runtime = true,
+               .example = "1gb",
+               .help =
+                   "buffers of all clients but the largest; beyond it stalled and large clients "
+                   "are disconnected; 0: no limit"},
     OptionSpec{.name = "proto-max-bulk-len",
                .group = kLimits,
                .domain = memory(kMiB, 512 * kMiB),

@@ -146,8 +146,6 @@ constexpr std::array kParameters{
     renamed("lua-time-limit", "busy-reply-threshold"),
     secret("masterauth"),
     text("masteruser", ""),
-    standard_only(text("maxmemory-clients", "0"),
-                  "clients are not evicted: client-output-buffer-limit and maxclients bound them"),
     number("maxmemory-eviction-tenacity", "10", 0, 100),
     number("maxmemory-samples", "5", 1, kMaxInt),
     number("min-replicas-max-lag", "10", 0, kMaxInt),

@@ -125,6 +125,7 @@ struct LimitSettings {
   std::int64_t timeout_s = 0;  // 0: never
   std::int64_t client_query_buffer_limit_bytes = 1LL << 30;
   std::int64_t client_output_buffer_limit_bytes = 1LL << 30;  // 0: none
+  std::int64_t maxmemory_clients_bytes = 256LL << 20;         // 0: none
   std::int64_t proto_max_bulk_len_bytes = 32LL << 20;
   std::int64_t maxmemory_bytes = 0;  // 0: none
   EvictionPolicy maxmemory_policy = EvictionPolicy::kNone;

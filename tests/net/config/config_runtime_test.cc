@@ -66,10 +66,10 @@ TEST_F(ConfigCommand, GetMatchesNamesAndPatternsOnce) {
             Reply::map({Reply::bulk("port"), Reply::bulk("7379")}));
   EXPECT_THAT(get({"MaxMemory", "maxmemory"}), ElementsAre(std::pair("MaxMemory", "0")));
   EXPECT_THAT(get({"MaxM*", "maxmemory"}),
-              UnorderedElementsAre(std::pair("maxmemory", "0"), std::pair("maxmemory-clients", "0"),
-                                   std::pair("maxmemory-policy", "noeviction"),
-                                   std::pair("maxmemory-samples", "5"),
-                                   std::pair("maxmemory-eviction-tenacity", "10")));
+              UnorderedElementsAre(
+                  std::pair("maxmemory", "0"), std::pair("maxmemory-clients", "268435456"),
+                  std::pair("maxmemory-policy", "noeviction"), std::pair("maxmemory-samples", "5"),
+                  std::pair("maxmemory-eviction-tenacity", "10")));
   EXPECT_TRUE(get({"nope"}).empty());
   EXPECT_TRUE(get({std::string(1'025, '*')}).empty());
   EXPECT_EQ(get({"*"}).size(), option_table().size() + redis_parameters().size());

@@ -32,6 +32,7 @@ namespace synchrodb {
 struct TrafficFacts {
   std::uint64_t connections = 0;
   std::uint64_t rejected_connections = 0;
+  std::uint64_t evicted_clients = 0;
   std::uint64_t input_bytes = 0;
   std::uint64_t output_bytes = 0;
   std::uint64_t socket_reads = 0;

@@ -19,7 +19,7 @@ void info_stats(ServerCall& call, InfoWriter& out) {
   out.put("expired_subkeys", traffic.expired_fields);
   out.put("expired_keys", traffic.expired_keys);
   out.put("evicted_keys", traffic.evicted_keys);
-  out.put("evicted_clients", 0);
+  out.put("evicted_clients", traffic.evicted_clients);
   out.put("keyspace_hits", traffic.keyspace_hits);
   out.put("keyspace_misses", traffic.keyspace_misses);
   const Subscriptions& subscriptions = call.context.subscriptions();
