@@ -1,5 +1,5 @@
 # docker build -t synchrodb .
-# docker run --rm -p 127.0.0.1:7379:7379 synchrodb            # a server; then: redis-cli -p 7379
+# docker run --rm -p 7379:7379 -e SYNCHRODB_REQUIREPASS=SECRET synchrodb  # redis-cli -p 7379 -a SECRET
 # docker run --rm synchrodb synchrodb-sim campaign --seeds 0..300 --jobs 2
 # docker run --rm -it synchrodb python3                       # import synchrodb
 # docker run --rm -p 127.0.0.1:8888:8888 synchrodb jupyter notebook --ip=0.0.0.0 notebooks
@@ -33,6 +33,7 @@ RUN /tmp/synchrodb/.ci/setup notebooks && rm -rf /tmp/synchrodb /var/lib/apt/lis
 RUN useradd --create-home --uid 1000 synchrodb \
     && install --directory --owner synchrodb --group synchrodb /data
 COPY --from=build /image/ /
+COPY packaging/container_health.py /usr/local/bin/
 COPY --chown=synchrodb notebooks /home/synchrodb/notebooks
 USER synchrodb
 WORKDIR /home/synchrodb
@@ -40,14 +41,13 @@ VOLUME /data
 
 # Any option of the server can be set like these (synchrodb-server --help); flags go before them.
 # A container's loopback is nobody else's, so the server listens on all of the container's addresses.
-# Nor are its clients ever on "this machine": protected mode would refuse all of them until there is
-# a password. It is off, and what keeps strangers out is that no port is reachable from outside the
-# host until it is published. Publish on 127.0.0.1, or set SYNCHRODB_REQUIREPASS (clients) and
-# SYNCHRODB_CLUSTER_SECRET (nodes and administrators).
-ENV SYNCHRODB_DIR=/data SYNCHRODB_BIND=0.0.0.0 SYNCHRODB_PROTECTED_MODE=no
+# Protected mode refuses whoever comes from outside the container, until one of these opens it:
+#   SYNCHRODB_REQUIREPASS        for clients and administrators
+#   SYNCHRODB_CLUSTER_SECRET     for the nodes in other containers, and administrators
+#   SYNCHRODB_PROTECTED_MODE=no  for everybody who reaches a port; publish those on 127.0.0.1 only
+ENV SYNCHRODB_DIR=/data SYNCHRODB_BIND=0.0.0.0
 # Redis clients; RPC of nodes and administrators; /metrics, /healthz and /readyz.
 EXPOSE 7379 17379 27379
-# Healthy: this node knows a leader.
-HEALTHCHECK --interval=5s --timeout=5s --start-period=30s \
-    CMD SYNCHRODB_PASSWORD="$SYNCHRODB_CLUSTER_SECRET" synchrodb-cli --timeout 3 cluster wait
+# Healthy: this node's /readyz says so, at whichever port it has.
+HEALTHCHECK --interval=5s --timeout=5s --start-period=30s CMD ["container_health.py"]
 CMD ["synchrodb-server"]

@@ -7,23 +7,31 @@
 #   docker compose kill node1                # the others go on; `docker compose up -d node1` brings it back
 #   docker compose down --volumes            # --volumes deletes the data
 #
-# Ports are published on this host's loopback only. Before you publish them elsewhere, set
-# SYNCHRODB_REQUIREPASS (and give clients the password; SYNCHRODB_GRPC_REQUIREPASS is the same) and
-# SYNCHRODB_CLUSTER_SECRET.
+# This file turns protected mode off, and publishes the ports on this host's loopback only. Before you
+# publish them elsewhere, export both SYNCHRODB_REQUIREPASS (for clients) and SYNCHRODB_CLUSTER_SECRET
+# (for the nodes), or put them into a file .env. The services take them from there.
+
+# node1 builds the image for all services. It is never taken from a registry.
+x-service: &service
+  image: synchrodb
+  pull_policy: never
+  restart: unless-stopped
 
 x-node: &node
-  build: .
-  image: synchrodb
-  restart: unless-stopped
+  <<: *service
   # Leadership is handed over and what is under way is answered before a node stops.
   stop_grace_period: 15s
 
 x-environment: &environment
   SYNCHRODB_INITIAL_CLUSTER: 1=node1:17379,2=node2:17379,3=node3:17379
+  SYNCHRODB_PROTECTED_MODE: "no"
+  SYNCHRODB_REQUIREPASS: ${SYNCHRODB_REQUIREPASS:-}
+  SYNCHRODB_CLUSTER_SECRET: ${SYNCHRODB_CLUSTER_SECRET:-}
 
 services:
   node1:
     <<: *node
+    build: .
     environment: {<<: *environment, SYNCHRODB_NODE_ID: "1"}
     ports: ["127.0.0.1:7001:7379", "127.0.0.1:27001:27379"]
     volumes: ["node1:/data"]
@@ -39,14 +47,13 @@ services:
     volumes: ["node3:/data"]
 
   grpc:
-    build: .
-    image: synchrodb
-    restart: unless-stopped
+    <<: *service
     command: synchrodb-grpc
     environment:
       SYNCHRODB_GRPC_NODES: node1:17379,node2:17379,node3:17379
       SYNCHRODB_GRPC_BIND: 0.0.0.0
       SYNCHRODB_GRPC_PROTECTED_MODE: "no"
+      SYNCHRODB_GRPC_REQUIREPASS: ${SYNCHRODB_REQUIREPASS:-}
     ports: ["127.0.0.1:7100:7479", "127.0.0.1:27100:27479"]
     healthcheck:
       test: python3 -c 'import urllib.request as r; r.urlopen("http://127.0.0.1:27479/readyz")'

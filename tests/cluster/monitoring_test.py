@@ -75,7 +75,7 @@ def overwrite_memory(node, old, new):
 
 
 def test_the_alert_rules_pass_their_tests():
-    subprocess.run(["promtool", "test", "rules", ROOT / "tests/packages/prometheus_rules_test.yml"],
+    subprocess.run(["promtool", "test", "rules", *ROOT.glob("tests/packages/prometheus_*.yml")],
                    check=True)
 
 

@@ -4,7 +4,9 @@
 usage: container_test.py BINARIES_FOLDER
 """
 
+import os
 import re
+import signal
 import subprocess
 import sys
 import tempfile
@@ -12,6 +14,9 @@ import unittest
 from pathlib import Path
 
 import yaml
+
+from support.processes import free_port
+from support.wait import wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 # The C and C++ runtime, which every image of Debian has, and what comes with Python.
@@ -98,6 +103,47 @@ class Container(unittest.TestCase):
             for name in names:
                 option = name.removeprefix(prefix).lower().replace("_", "-")
                 self.assertRegex(manual, rf"--{option}\b", name)
+
+    def test_one_service_builds_the_image_that_all_use(self):
+        services = compose()["services"].values()
+        self.assertEqual(sum("build" in service for service in services), 1)
+        self.assertEqual({(service["image"], service["pull_policy"]) for service in services},
+                         {("synchrodb", "never")})
+
+    def test_the_image_keeps_protected_mode(self):
+        settings = dict(word.split("=") for name, rest in instructions() if name == "ENV"
+                        for word in rest.split())
+        printed = subprocess.check_output([self.binaries / "synchrodb-server", "--print-config"],
+                                          env=settings, text=True)
+        self.assertIn("\nprotected-mode = true\n", printed)
+
+    def start(self, *flags, **variables):
+        """A server as the child of a shell, with its folder as the current one."""
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        Path(folder, "node.toml").write_text(f"[network]\nhttp-port = {free_port()}\n")
+        shell = subprocess.Popen(
+            ["/bin/sh", "-c", '"$@"; exit', "sh", self.binaries / "synchrodb-server",
+             "--rpc-port", str(free_port()), *flags], cwd=folder, stderr=subprocess.DEVNULL,
+            env={"SYNCHRODB_PORT": str(free_port()), **variables}, start_new_session=True)
+        self.addCleanup(shell.wait)
+        self.addCleanup(os.killpg, shell.pid, signal.SIGKILL)
+        return shell
+
+    def health(self, process):
+        return subprocess.run([ROOT / "packaging/container_health.py", str(process.pid)],
+                              capture_output=True, text=True, timeout=60)
+
+    def test_the_health_check_finds_the_ports_wherever_they_are_set(self):
+        for server in (self.start("--http-port", str(free_port()), "--requirepass", "unknown"),
+                       self.start("--config", "node.toml"),
+                       self.start(SYNCHRODB_HTTP_PORT="0", SYNCHRODB_CLUSTER_SECRET="s" * 16)):
+            wait_until(lambda: self.health(server).returncode == 0, "it is healthy")
+
+    def test_a_node_without_a_leader_is_not_healthy(self):
+        server = self.start("--config", "node.toml", "--node-id", "2",
+                            "--join", f"127.0.0.1:{free_port()}")
+        wait_until(lambda: self.health(server).stdout, "the node says why it is not ready")
+        self.assertEqual(self.health(server).returncode, 1)
 
     def test_three_nodes_know_each_other(self):
         services = compose()["services"]

@@ -21,6 +21,7 @@ USE = """
 synchrodb-server >/tmp/server.log 2>&1 &
 cli="synchrodb-cli -p $SYNCHRODB_PORT"
 $cli --timeout 30 cluster wait
+container_health.py $$
 $cli set greeting hello
 [ "$($cli get greeting)" = hello ]
 synchrodb-sim run --seed 7 >/dev/null

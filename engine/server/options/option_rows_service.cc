@@ -194,7 +194,7 @@ constexpr std::array kRows{
                .group = kLogging,
                .domain = kText,
                .field = at<&S::logging, &LoggingSettings::logfile>,
-               .example = "/var/log/synchrodb.log",
+               .example = "/var/log/synchrodb/synchrodb.log",
                .help = "where messages go; empty: standard error"},
     OptionSpec{.name = "log-format",
                .group = kLogging,
