@@ -57,8 +57,8 @@ def address_of(service: str, options: dict[str, Any]) -> tuple[str, int]:
 def knows_a_leader(server: Path, options: dict[str, Any], environment: dict[str, str]) -> bool:
     """Asks by RPC, which needs a password. The printed options leave passwords out."""
     host, port = address_of("rpc", options)
-    password = environment.get("SYNCHRODB_CLUSTER_SECRET") or environment.get(
-        "SYNCHRODB_REQUIREPASS", "")
+    password = (environment.get("SYNCHRODB_CLUSTER_SECRET", "")
+                or environment.get("SYNCHRODB_REQUIREPASS", ""))
     cli = (server / "exe").resolve().with_name("synchrodb-cli")
     command = [str(cli), "--host", host, "--rpc-port", str(port), "--timeout", str(TIMEOUT_SECONDS)]
     return subprocess.call([*command, "cluster", "wait"], env={"SYNCHRODB_PASSWORD": password}) == 0

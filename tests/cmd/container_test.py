@@ -122,9 +122,9 @@ class Container(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         Path(folder, "node.toml").write_text(f"[network]\nhttp-port = {free_port()}\n")
         shell = subprocess.Popen(
-            ["/bin/sh", "-c", '"$@"; exit', "sh", self.binaries / "synchrodb-server",
-             "--rpc-port", str(free_port()), *flags], cwd=folder, stderr=subprocess.DEVNULL,
-            env={"SYNCHRODB_PORT": str(free_port()), **variables}, start_new_session=True)
+            ["/bin/sh", "-c", '"$@"; exit', "sh", self.binaries / "synchrodb-server", *flags],
+            env={"SYNCHRODB_PORT": str(free_port()), "SYNCHRODB_RPC_PORT": str(free_port()),
+                 **variables}, cwd=folder, stderr=subprocess.DEVNULL, start_new_session=True)
         self.addCleanup(shell.wait)
         self.addCleanup(os.killpg, shell.pid, signal.SIGKILL)
         return shell
@@ -140,8 +140,9 @@ class Container(unittest.TestCase):
             wait_until(lambda: self.health(server).returncode == 0, "it is healthy")
 
     def test_a_node_without_a_leader_is_not_healthy(self):
-        server = self.start("--config", "node.toml", "--node-id", "2",
-                            "--join", f"127.0.0.1:{free_port()}")
+        own, absent = free_port(), free_port()
+        server = self.start("--config", "node.toml", "--rpc-port", str(own),
+                            "--initial-cluster", f"1=127.0.0.1:{own},2=127.0.0.1:{absent}")
         wait_until(lambda: self.health(server).stdout, "the node says why it is not ready")
         self.assertEqual(self.health(server).returncode, 1)
 
