@@ -4,6 +4,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 
 #include "sim/supervisor/calls.h"
@@ -47,6 +48,31 @@ void check_installed(Machine& machine, const std::string& path, const struct sta
   if (!real.starts_with("/proc/")) machine.report_installed(real, file);
 }
 
+// Reports a change that the read-only mount of `place` is going to refuse. The program may catch
+// that error, and must not be blamed for what follows. Python only tries to write its compiled
+// files.
+void report_if_read_only(Machine& machine, const std::string& path, const std::string& place) {
+  if (::access(place.c_str(), W_OK) == 0 || errno != EROFS) return;
+  const std::string real = canonical_path(path);
+  if (!real.contains("/__pycache__")) machine.report_refusal("a change of the real file " + real);
+}
+
+void check_existing_file(Machine& machine, const std::string& path) {
+  report_if_read_only(machine, path, path);
+}
+
+std::string folder_of(const std::filesystem::path& path) {
+  return (path.has_filename() ? path : path.parent_path()).parent_path();
+}
+
+void check_existing_name(Machine& machine, const std::string& path) {
+  if (::access(path.c_str(), F_OK) == 0) report_if_read_only(machine, path, folder_of(path));
+}
+
+void check_new_name(Machine& machine, const std::string& path) {
+  if (::access(path.c_str(), F_OK) != 0) report_if_read_only(machine, path, folder_of(path));
+}
+
 // Has the kernel change a name on the disk, and then tells `report`.
 template <class Report>
 Attempt change_disk(Machine& machine, Thread& thread, Report report) {
@@ -57,7 +83,8 @@ Attempt change_disk(Machine& machine, Thread& thread, Report report) {
 }
 
 // A file that is not on the simulated disk only gets its time.
-Attempt create_elsewhere(Machine& machine, Thread& thread) {
+Attempt create_elsewhere(Machine& machine, Thread& thread, const std::string& path) {
+  check_new_name(machine, path);
   const long descriptor = thread.execute();
   if (descriptor >= 0) {
     machine.disk.set_changed_at(thread.borrow(static_cast<int>(descriptor)).status(),
@@ -109,12 +136,15 @@ Attempt open_call(Machine& machine, Thread& thread) {
   if (::stat(path.c_str(), &file) < 0) {
     if ((flags & O_CREAT) == 0) return thread.proceed();
     const std::string entry = machine.disk.entry_of(path);
-    if (entry.empty()) return create_elsewhere(machine, thread);
+    if (entry.empty()) return create_elsewhere(machine, thread, path);
     if (::lstat(path.c_str(), &file) == 0) machine.report_refusal("creating a file through a link");
     return change_disk(machine, thread, [&] { machine.disk.on_created(entry, path); });
   }
-  if (!is_open_or_device && !machine.sandbox.writable.contains(file.st_dev))
+  if (!is_open_or_device && !machine.sandbox.writable.contains(file.st_dev)) {
     check_installed(machine, path, file);
+    const bool writes = (flags & (O_WRONLY | O_RDWR | O_TRUNC)) != 0;
+    if (writes && S_ISREG(file.st_mode)) check_existing_file(machine, path);
+  }
   const bool truncates = (flags & O_TRUNC) != 0 && S_ISREG(file.st_mode) && file.st_size > 0;
   if (!truncates || machine.disk.id_of(file) == 0) return thread.proceed();
   return change_disk(machine, thread, [&] { machine.disk.on_truncated(file); });
@@ -144,16 +174,25 @@ Attempt create_call(Machine& machine, Thread& thread) {
   const auto [index, at_folder] = kNewName.at(thread.number());
   const std::string path = path_argument(thread, index, at_folder);
   const std::string entry = machine.disk.entry_of(path);
-  if (entry.empty()) return thread.proceed();
+  if (entry.empty()) {
+    check_new_name(machine, path);
+    return thread.proceed();
+  }
   return change_disk(machine, thread, [&] { machine.disk.on_created(entry, path); });
 }
 
 Attempt rename_call(Machine& machine, Thread& thread) {
   const bool at_folder = thread.number() != SYS_rename;
-  const std::string from =
-      machine.disk.entry_of(path_argument(thread, at_folder ? 1 : 0, at_folder));
-  const std::string to = machine.disk.entry_of(path_argument(thread, at_folder ? 3 : 1, at_folder));
-  if (from.empty() || to.empty()) return thread.proceed();
+  const std::string old_path = path_argument(thread, at_folder ? 1 : 0, at_folder);
+  const std::string new_path = path_argument(thread, at_folder ? 3 : 1, at_folder);
+  const std::string from = machine.disk.entry_of(old_path);
+  const std::string to = machine.disk.entry_of(new_path);
+  if (from.empty() || to.empty()) {
+    check_existing_name(machine, old_path);
+    check_existing_name(machine, new_path);
+    check_new_name(machine, new_path);
+    return thread.proceed();
+  }
   if (thread.number() == SYS_renameat2 && (thread.integer(4) & ~RENAME_NOREPLACE) != 0) {
     return thread.answer(-EINVAL);  // as on file systems that cannot exchange names
   }
@@ -162,9 +201,12 @@ Attempt rename_call(Machine& machine, Thread& thread) {
 
 Attempt remove_call(Machine& machine, Thread& thread) {
   const bool at_folder = thread.number() == SYS_unlinkat;
-  const std::string entry =
-      machine.disk.entry_of(path_argument(thread, at_folder ? 1 : 0, at_folder));
-  if (entry.empty()) return thread.proceed();
+  const std::string path = path_argument(thread, at_folder ? 1 : 0, at_folder);
+  const std::string entry = machine.disk.entry_of(path);
+  if (entry.empty()) {
+    check_existing_name(machine, path);
+    return thread.proceed();
+  }
   return change_disk(machine, thread, [&] { machine.disk.on_removed(entry); });
 }
 
@@ -173,6 +215,7 @@ Attempt chmod_call(Machine& machine, Thread& thread) {
   const std::string path = thread.number() == SYS_fchmod
                                ? thread.resolve(thread.integer(0), "")
                                : path_argument(thread, at_folder ? 1 : 0, at_folder);
+  check_existing_file(machine, path);
   return change_disk(machine, thread, [&] { machine.disk.on_mode_changed(path); });
 }
 

@@ -221,15 +221,16 @@ def test_a_javascript_node_that_misbehaves(how, violated, words):
 
 
 @pytest.mark.parametrize("text, violated, words", [
-    ("echo why >&2; exit 3", "node-exit", "status 3\nIts standard error ends with:\n  why"),
+    ("echo why >&2; exit 3", "node-exit", "status 3\nIts standard error ends with:\n  PID\n  why"),
     ("kill -SEGV $$", "node-exit", "Segmentation fault"),
     ("printf '\\033[1m\\377\\n'; sleep 60", "node-output", "not JSON: \\x1b[1m\ufffd"),
     ("exec cat /dev/zero", "node-flood", "MiB"), ("sleep 60", "node-hang", "did not answer init")])
-def test_a_binary_that_misbehaves_leaves_no_process(script, tmp_path, text, violated, words):
-    program = script(f"sleep 60 & echo $! >{tmp_path}/pid\n{text}")
+def test_a_binary_that_misbehaves_leaves_no_process(script, text, violated, words):
+    program = script(f"sleep 60 & echo $! >&2\n{text}")
     run = make(program, cpu_limit=0.5 if text == "sleep 60" else 5, real_time=True).simulate(1)
-    assert run.violated == violated and words in run.detail, run.detail
-    assert not is_running((tmp_path / "pid").read_text().strip())
+    pid = str(int(run.logs["n0"].split()[0]))
+    assert run.violated == violated and words.replace("PID", pid) in run.detail, run.detail
+    assert not is_running(pid)
 
 
 @pytest.mark.parametrize("program, arguments", [

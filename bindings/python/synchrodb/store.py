@@ -17,7 +17,8 @@
           installed.json   the installed files that its programs opened, with their fingerprints
           campaign.jsonl   a campaign: a row a seed
 
-An entry appears with all its files or not at all.
+An entry appears with all its files or not at all. One with a pickle is its owner's alone, because
+that holds the values of the variables which the test's code uses.
 
 >>> import tempfile
 >>> import synchrodb as sdb
@@ -52,6 +53,7 @@ from typing import Any
 from . import _core
 from .backends.base import changed_files
 from .backends.builtin import Builtin
+from .display.passwords import without_passwords
 from .histories.history import History, plain_event
 from .histories.table import Table
 from .runs.reproducing import REPLAY, in_folder
@@ -189,9 +191,10 @@ class Store:
         parent.mkdir(parents=True, exist_ok=True)
         made = Path(tempfile.mkdtemp(prefix=".making-", dir=parent))
         try:
-            made.chmod(0o755)
             when = datetime.now(UTC)
             write(what, made, name=chosen, when=when, record=record)
+            if not (made / _TEST_FILE).exists():
+                made.chmod(0o755)
             path = _moved(made, parent, when)
         except BaseException:
             shutil.rmtree(made, ignore_errors=True)
@@ -312,7 +315,7 @@ def _write_run(run: Run, folder: Path, record: bool) -> dict[str, Any]:
             "world": run.world, "seed": run.seed, "digest": run.digest, "operations": run.counts,
             "reproduce": _write_test(run, folder), "faults": run.faults,
             "tolerated": run.tolerated, "script": run.script,
-            "test": repr(run.test or ""),
+            "test": without_passwords(repr(run.test or "")),
             "scripted": run.plan is not None and not run.plain, "keyed": sorted(keyed)}
 
 
@@ -325,6 +328,8 @@ def _write_test(run: Run, folder: Path) -> str:
     with contextlib.suppress(Exception):  # whatever an object raises to refuse; `replay` says so
         packed = packed_test(run.test)
     if packed:
+        (folder / _TEST_FILE).unlink(missing_ok=True)
+        (folder / _TEST_FILE).touch(mode=0o600)
         (folder / _TEST_FILE).write_bytes(packed)
     # A command that names the plan also names the user's files, which are not in the folder.
     return f"{REPLAY} ." if packed and "plan.json" in command else command
@@ -429,7 +434,7 @@ def _write_campaign(campaign: Any, folder: Path) -> dict[str, Any]:
     return {"kind": "campaign", "verdict": verdict, "seeds": len(campaign),
             "failures": len(campaign.failures), "unknowns": len(campaign.unknowns),
             "violated": campaign.violated, "wall_seconds": campaign.wall_seconds,
-            "world": "simulated", "test": repr(subject)}
+            "world": "simulated", "test": without_passwords(repr(subject))}
 
 
 def _read_campaign(entry: Entry) -> Any:

@@ -53,6 +53,8 @@ class Driver:
         self.events = servers.events
         #: The process that did what its host cannot repeat, and its ending.
         self.refused: tuple[Process, dict[str, Any]] | None = None
+        #: The real files that a process was kept from changing, each with the line that tried.
+        self.denied: dict[str, str] = {}
         self.has_checked = False
         self._app, self._plan, self._servers, self._start = app, plan, servers, start
         self._limit = round(plan.time * SECOND)
@@ -223,6 +225,8 @@ class Driver:
         for kind, *facts in actions:
             if kind == "print":
                 self.events.append(Event("output", self._now, facts[0], process.name, *facts[1:]))
+            elif kind == "denied":
+                self.denied.setdefault(facts[0], endings.Sources(self._app).cited(facts[1]))
             else:
                 getattr(self._network, kind)(process, *facts)
         if self._network.foreign and not self._app.services:  # nobody is going to listen there

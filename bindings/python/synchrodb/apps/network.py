@@ -222,7 +222,8 @@ class Network:
 
     def _dial_redis(self, connection: _Connection) -> None:
         process = connection.process
-        connection.conversation = Conversation(self._servers.events, process.name)
+        connection.conversation = Conversation(self._servers.events, process.name,
+                                               self._servers.passwords)
         route = self._servers.route(process.name, connection.address)
         if route is None:
             _tell(connection, "refused", b"")

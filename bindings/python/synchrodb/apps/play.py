@@ -7,13 +7,15 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from .. import _core
+from ..display.passwords import Passwords
 from ..guests import endings, traced
+from ..guests.run_folder import RunFolder
 from ..verdict import Finding, excused, remark, unknown
 from .app import App
 from .driver import Driver
 from .hosts import Hosts
 from .servers import Servers
-from .transcript import Event
+from .transcript import Event, mask_passwords
 
 #: Errors that a program meets only because it is on a simulated machine.
 _OF_THE_SANDBOX = re.compile(
@@ -25,6 +27,8 @@ _MISSING_FILE = re.compile(r"No such file or directory|ENOENT|no such table")
 #: Before Linux 6.6 it cannot make a folder in the place of one that it has removed.
 _OF_THE_OVERLAY = re.compile(r"(?i)cross-device link|EXDEV|too large for defined data type|"
                              r"EOVERFLOW|Input/output error|\bEIO\b")
+_UNPROTECTED = ("Linux refuses an overlay here and has no Landlock, so real files were protected "
+                "from Python code, but not from C extensions")
 
 
 class Outcome(NamedTuple):
@@ -36,6 +40,8 @@ class Outcome(NamedTuple):
     is_supervised: bool
     #: Further fields of an `Execution`.
     more: dict[str, Any]
+    #: Those that the run has used. Its events no longer show them.
+    passwords: Passwords
 
 
 class Play:
@@ -48,7 +54,7 @@ class Play:
         self.remarks: list[Finding] = []
         self._moved: list[Any] = []
         self._long_drain = False
-        self._why_files_are_real = ""
+        self._about_files = ""
         self._driver: Any = None
 
     def until_settled(self, record: dict[str, Any]) -> Outcome:
@@ -62,17 +68,15 @@ class Play:
                 self._long_drain = True  # the services may have been stopped with work left to do
             else:
                 break
-        if self._why_files_are_real and outcome.finding.verdict != "ok":
-            self.remarks.append(remark(
-                "The current folder was the real one, with the files of earlier runs, since Linux "
-                f"refused an overlay ({self._why_files_are_real})"))
+        if self._about_files and self._about_files not in outcome.finding.detail:
+            self.remarks.append(remark(self._about_files))
         return outcome
 
     def once(self, record: dict[str, Any]) -> Outcome:
         """Plays it in the way that was last chosen. `record`: as `run_application` takes it."""
         servers = self._servers(self._plan)
         with Hosts(self._app, self._plan, self._moved) as hosts:
-            self._why_files_are_real = hosts.folder.refusal
+            folder = hosts.folder
             self._driver = driver = Driver(self._app, self._plan, servers, hosts.start,
                                            self._long_drain)
             recording = servers.run(driver.step, **record)
@@ -85,12 +89,15 @@ class Play:
         if result.verdict != "ok" and not idle or finding is None:
             finding = unknown("the simulated cluster failed, not the program",
                               f"{result.violated}: {result.detail}")
-        excuse = (_refused_command(events) or _fault_of_overlay(hosts, finding)
+        denial = _denial(folder, driver.denied, "" if hosts.has_supervised else finding.detail)
+        self._about_files = denial or ("" if folder.is_protected else _UNPROTECTED)
+        excuse = (denial or _refused_command(events) or _fault_of_overlay(hosts, finding)
                   or self._fault_of_supervisor(hosts, finding))
         more = servers.record()
         more["installed_files"] = more.get("installed_files", {}) | hosts.installed_files
+        mask_passwords(events, servers.passwords)
         return Outcome(recording, servers.excuse(excused(finding, excuse) or finding), events,
-                       hosts.has_supervised or servers.are_supervised, more)
+                       hosts.has_supervised or servers.are_supervised, more, servers.passwords)
 
     def _move_to_supervisor(self, process: Any, ending: dict[str, Any]) -> None:
         lane = process.lane(ending["thread"])
@@ -116,6 +123,14 @@ class Play:
                 finding.detail):
             return "without an overlay, a process under the supervisor shares no files with others"
         return ""
+
+
+def _denial(folder: RunFolder, denied: dict[str, str], detail: str) -> str:
+    """Which real file the program could not change, in words; or empty."""
+    for path, line in denied.items():
+        more = f" and {len(denied) - 1} more" if len(denied) > 1 else ""
+        return folder.denial(f"{path}{more}\n  at {line}")
+    return folder.denial("the kernel refused a write") if folder.shows_denial(detail) else ""
 
 
 def _fault_of_overlay(hosts: Hosts, finding: Finding) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .. import _core
+from ..display.passwords import Passwords
 from ..verdict import Finding
 from .addresses import LOCAL, Address, OneServer, node_named
 from .transcript import Event
@@ -29,6 +30,8 @@ class Servers:
         self.finding: Finding | None = None
         #: What happens in the run; the servers may add to it.
         self.events: list[Event] = []
+        #: Those that the run's commands have carried.
+        self.passwords = Passwords()
         self._plan = plan
         self._host: Any = None
         self._now = 0

@@ -10,17 +10,25 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
+from ..display import passwords
+from ..display.passwords import MASK, Passwords
 from ..guests.python.frames import Frame
 
 #: Simulated wall clocks begin at 2026-01-01T00:00:00Z.
 EPOCH_NS = 1_767_225_600 * 10**9
 _MAX_SHOWN = 60
 _MAX_FOLDED = 8
+_MAX_URL = 1_000
 _BARE = re.compile(r"[\w:.*$>@/+=#{}()\[\]-]+", re.ASCII)
 _SUBSCRIBING = {b"subscribe", b"psubscribe", b"ssubscribe", b"unsubscribe", b"punsubscribe",
                 b"sunsubscribe"}
 _MESSAGES = {b"message", b"pmessage", b"smessage"}
 _HANDSHAKE = {"hello", "client", "select", "auth"}
+#: The commands that may hold a password, and those whose replies may.
+_WITH_PASSWORDS = {"acl", "auth", "config", "hello", "migrate", "sentinel"}
+_ANSWERED_WITH_PASSWORDS = {"acl", "config", "exec", "sentinel"}
+#: ACL shows a password as its unsalted hash.
+_PASSWORD_HASH = re.compile(rb"(?<=#)[0-9a-f]{64}")
 
 
 @dataclass
@@ -109,23 +117,45 @@ def _shown(value: Any) -> str:
     if isinstance(value, list):
         more = ", …" if len(value) > 8 else ""
         return f"[{', '.join(map(_shown, value[:8]))}{more}]"
+    if b"://" in value[:_MAX_SHOWN]:  # cut short, a URL's password could not be recognised
+        url = value[:_MAX_URL].decode(errors="surrogateescape")
+        value = passwords.without_passwords(url).encode(errors="surrogateescape") + value[_MAX_URL:]
     text = value[:_MAX_SHOWN].decode(errors="backslashreplace") + "…" * (len(value) > _MAX_SHOWN)
     return text if _BARE.fullmatch(text) else repr(text)
 
 
-def _without_password(words: tuple[str, ...]) -> tuple[str, ...]:
-    """Explanations are stored and passed on."""
-    name = words[0].lower()
-    at = len(words) - 1 if name == "auth" else 4 if name == "hello" else 0
-    is_login = name == "auth" or at and len(words) > at and words[2].lower() == "auth"
-    return (*words[:at], "(password)", *words[at + 1:]) if at and is_login else words
+def _text(value: Any) -> str:
+    return value.decode(errors="surrogateescape") if isinstance(value, bytes) else ""
+
+
+def _reply_without_passwords(value: Any, known: Passwords, name: str = "") -> Any:
+    """`name`: the item before it, since replies list each name and then its value."""
+    if isinstance(value, list):
+        names = [name] * len(value) if name == "passwords" else ["", *map(_text, value)]
+        return [_reply_without_passwords(item, known, its) for item, its in zip(value, names)]
+    if value and (name == "passwords" or passwords.names_a_password(name)):
+        known.add(_text(value))
+        return MASK.encode()
+    return value and _PASSWORD_HASH.sub(MASK.encode(), value)
+
+
+def mask_passwords(events: list[Event], known: Passwords) -> None:
+    """Masks a run's passwords wherever else they have turned up, as in a program's output."""
+    for event in events:
+        if (text := known.mask(event.text)) != event.text:
+            event.text, event.words = text, tuple(map(known.mask, event.words))
+        event.reply = event.reply and known.mask(event.reply)
+        event.note = event.note and known.mask(event.note)
 
 
 class Conversation:
-    """Pairs the commands and the replies of one connection, and adds them to `events`."""
+    """Pairs the commands and the replies of one connection, and adds them to `events`. Their
+    passwords are masked, and added to `known`."""
 
-    def __init__(self, events: list[Event], process: str) -> None:
-        self._events, self._process = events, process
+    def __init__(self, events: list[Event], process: str, known: Passwords | None = None) -> None:
+        self._events, self._process, self._known = events, process, known or Passwords()
+        #: The passwords that it has sent, however short. An error may quote them.
+        self._sent_passwords: set[bytes] = set()
         self._sent, self._received = bytearray(), bytearray()
         self._open: collections.deque[Event] = collections.deque()
         self._subscriber: Event | None = None
@@ -158,7 +188,8 @@ class Conversation:
             words = tuple(map(_shown, value if isinstance(value, list) else [value]))
             if not words:
                 continue
-            words = _without_password(words)
+            if words[0].lower() in _WITH_PASSWORDS and isinstance(value, list):
+                words = self._without_passwords(words, value)
             self._number = self._number or len(self._events) + 1
             command = Event("command", now, " ".join(words), self._process, thread, site, words,
                             library=None if library == site else library, connection=self._number,
@@ -172,6 +203,26 @@ class Conversation:
             self._open.append(command)
             self._events.append(command)
 
+    def _without_passwords(self, shown: tuple[str, ...], arguments: list[Any]) -> tuple[str, ...]:
+        words, texts = list(shown), list(map(_text, arguments))
+        for at in passwords.positions_in_command(texts):
+            sign = texts[at][:1] if texts[0].lower() == "acl" else ""
+            if password := texts[at].removeprefix(sign):
+                words[at] = sign + MASK
+                self._known.add(password)
+                self._sent_passwords.add(arguments[at])
+        return tuple(words)
+
+    def _reply_shown(self, command: Event, value: Any) -> str:
+        if command.error:
+            for password in sorted(self._sent_passwords):
+                value = value.replace(b"'%b'" % password, b"'%b'" % MASK.encode())
+            return repr(value[:200])[2:-1]
+        if command.words[0].lower() in _ANSWERED_WITH_PASSWORDS:
+            is_new = command.text.lower().startswith("acl genpass")
+            value = _reply_without_passwords(value, self._known, "password" if is_new else "")
+        return _shown(value)
+
     def received(self, now: int, data: bytes) -> None:
         """Bytes have reached the process."""
         self._received += data
@@ -184,7 +235,7 @@ class Conversation:
                 continue
             command = self._open.popleft()
             command.end, command.error = now, mark in b"-!"
-            command.reply = repr(value[:200])[2:-1] if command.error else _shown(value)
+            command.reply = self._reply_shown(command, value)
 
     def _is_push(self, mark: bytes, head: bytes) -> bool:
         if not self._open:

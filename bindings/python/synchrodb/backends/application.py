@@ -90,9 +90,10 @@ class Application(Backend):
         history = History(events=[{"index": index, **event}
                                   for index, event in enumerate(history_events(events))])
         explainer = functools.partial(AppExplanation, events=events,
-                                      sources=endings.Sources(self.app))
+                                      sources=endings.Sources(self.app, outcome.passwords))
         return Execution(plan, [finding, *play.remarks], history, outcome.recording,
-                         script=self.app.name, events=events, explainer=explainer, **outcome.more)
+                         script=self.app.name, events=events, explainer=explainer,
+                         passwords=outcome.passwords, **outcome.more)
 
     def _servers(self, plan: _core.Plan) -> Servers:
         return Store(plan) if self.system is None else SystemServers(self.system, plan)

@@ -9,6 +9,7 @@ from typing import Any
 from .. import _core
 from ..apps.transcript import Event
 from ..checkers.base import Verdict
+from ..display.passwords import Passwords
 from ..histories.history import History
 from ..histories.table import Table
 from ..nemesis.faults import rows_by_name
@@ -44,6 +45,8 @@ class Execution:
     peer_messages: int = 0
     machine_events: list[MachineEvent] = field(default_factory=list)
     installed_files: dict[str, str] = field(default_factory=dict)
+    #: Those that the run has used, which its texts must not show.
+    passwords: Passwords | None = None
     #: The history as a Python workload made it, for `ScriptedRun`.
     workload_events: list[dict[str, Any]] = field(default_factory=list)
     # Only real servers need these; the recording has them otherwise.

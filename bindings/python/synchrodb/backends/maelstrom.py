@@ -76,9 +76,11 @@ class MaelstromNodes(Scripted):
                 raise
             why = str(refusal).partition(";")[0].partition("\n")[0]
         else:
-            if not session.silent or (other := program.without_shim()) is None:
+            # The supervisor has a copy of /tmp, and of the current folder, for each node.
+            is_denied = session.observations.has_denied_a_write
+            if not (session.silent or is_denied) or (other := program.without_shim()) is None:
                 return program, self._confirmed(program, done, plan)
-            why = "it did not start"
+            why = next(iter(session.observations.limits)) if is_denied else "it did not start"
         return self._instead(other, f"under the supervisor. Under its shim, {why}", plan, record)
 
     def _instead(self, program: Any, how: str, plan: _core.Plan,

@@ -15,6 +15,7 @@ from typing import Any
 from .. import _core
 from ..checkers.base import Both, Checker
 from ..display.described import described
+from ..display.passwords import without_passwords
 from ..verdict import Finding, doubt, remark
 
 _MAX_DESCRIPTION = 200
@@ -31,6 +32,7 @@ def need(what: str, code: Any) -> str:
     # A script's module is `__main__` in one process, and has its file's name in another.
     words = code if isinstance(code, str) else re.sub(r"<(?:[\w<>]+\.)*(\w+) object>", r"\1",
                                                       described(code))
+    words = without_passwords(words)
     if len(words) > _MAX_DESCRIPTION:
         words = f"{words[:_MAX_DESCRIPTION]}…"
     line = f"{what.replace(':', '')}: {words}"

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from .. import _core
+from ..display.passwords import without_passwords
 
 if TYPE_CHECKING:
     from ..exploration.campaigns import Campaign, Result
@@ -58,7 +59,8 @@ class ProgramCommand:
         self._has_plan_file = False  # whether the user has named one
 
     def _again(self, *how: str) -> str:
-        return shlex.join(["python3", "-m", "synchrodb", *self._words, *how, *self._rest])
+        return without_passwords(
+            shlex.join(["python3", "-m", "synchrodb", *self._words, *how, *self._rest]))
 
     def of_seed(self, run: Run) -> Run:
         """A run that its seed repeats."""

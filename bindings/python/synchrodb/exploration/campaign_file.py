@@ -9,6 +9,7 @@ from typing import Any
 
 from .. import _core
 from ..checkers.base import shown
+from ..display.passwords import without_passwords
 from .fingerprints import differences
 
 _HEADER = "synchrodb-campaign"
@@ -23,7 +24,8 @@ class CampaignFile:
     def __init__(self, path: Path, subject: str, code: dict[str, str], resume: bool):
         #: Those that the file had.
         self.rows = _read(path, subject, code) if resume and path.exists() else []
-        header = {_HEADER: {"version": 1, "subject": subject, "code": code}}
+        header = {_HEADER: {"version": 1, "subject": without_passwords(subject),
+                            "code": code}}
         beside = path.with_name(path.name + ".part")
         beside.write_text("".join(json.dumps(line) + "\n" for line in (header, *self.rows)))
         beside.replace(path)
@@ -50,7 +52,7 @@ def _read(path: Path, subject: str, code: dict[str, str]) -> list[dict[str, Any]
         raise _core.InvalidInput(f"out: {path} is of another test, or of this one before a change "
                                  f"to {shown(changed)}; {_ANEW}")
     if not its_code:
-        if its_subject != subject:
+        if without_passwords(str(its_subject)) != without_passwords(subject):
             raise _core.InvalidInput(f"out: {path} is of another test; {_ANEW}")
         warnings.warn(f"out: {path} is of an earlier version, which did not note what code made "
                       "its rows; they are kept, although the simulator has changed and the test's "

@@ -20,6 +20,7 @@ import warnings
 from typing import Any
 
 from .. import _core
+from ..display.passwords import Passwords
 from ..runs.run import Run, simulate
 from ..simulation.repeats import NotRepeatable
 from .fingerprints import fingerprint
@@ -90,7 +91,7 @@ def run_or_report(subject: Any, seed: int) -> dict[str, Any]:
         ours = isinstance(error, _core.AssertionFailed)
         return {"seed": seed, "verdict": "violation" if ours else "error",
                 "violated": "assertion" if ours else "exception",
-                "detail": traceback.format_exc().rstrip()}
+                "detail": Passwords().mask(traceback.format_exc().rstrip())}
 
 
 def _measured(measure: Any, run: Run) -> dict[str, Any]:

@@ -7,6 +7,7 @@ import os
 from typing import Any
 
 from .. import _core
+from ..display.passwords import Passwords, without_passwords
 from ..verdict import Finding, unknown
 from .last_words import uncaught_in
 from .programs import Guest, Program
@@ -22,9 +23,12 @@ SKIPPED, EXPECTED_FAILURE = "the test was skipped", "the test failed as expected
 
 
 class Sources:
-    """The lines of a guest's code."""
+    """The lines of a guest's code. They are shown without the `passwords` that it has used."""
 
-    def __init__(self, app: Guest) -> None:
+    _passwords: Passwords | None = None
+
+    def __init__(self, app: Guest, passwords: Passwords | None = None) -> None:
+        self._passwords = passwords
         self._programs = {entry.file: entry.source.split("\n") for entry in app.entries
                           if isinstance(entry, Program)}
 
@@ -33,9 +37,9 @@ class Sources:
         if site is None:
             return ""
         lines = self._programs.get(site[0])
-        if lines is None:
-            return linecache.getline(site[0], site[1]).strip()
-        return "".join(lines[site[1] - 1:site[1]]).strip()
+        code = (linecache.getline(site[0], site[1]) if lines is None else
+                "".join(lines[site[1] - 1:site[1]])).strip()
+        return self._passwords.mask(code) if self._passwords else without_passwords(code)
 
     def cited(self, site: Frame | None) -> str:
         """The place and the code of a frame."""

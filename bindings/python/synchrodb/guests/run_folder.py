@@ -7,6 +7,7 @@ import contextlib
 import hashlib
 import json
 import os
+import re
 import socket
 import stat
 import subprocess
@@ -14,14 +15,17 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from .. import _core
+from .confinement import kernel
 
 #: The clock from which Linux takes the times of files.
 _CLOCK_REALTIME_COARSE = 5
+_OF_MOUNTS = r"(?i)read-only file system|\bEROFS\b"
+_OF_LANDLOCK = r"(?i)permission denied|\bEACCES\b|cross-device link|\bEXDEV\b"
 
 _lock = threading.Lock()
 _idle: list[_Holder] = []
@@ -39,6 +43,35 @@ class RunFolder(NamedTuple):
     began: int
     #: Why there is no holder.
     refusal: str
+    #: The version of Landlock, which protects real files where there is no holder; 0: none.
+    landlock: int = 0
+
+    @property
+    def is_protected(self) -> bool:
+        """Whether the kernel can keep a process from changing real files."""
+        return bool(self.holder or self.landlock)
+
+    def require_protection(self, program: str) -> None:
+        """Refuses a program whose writes only the kernel could stop, if this kernel cannot."""
+        if not self.is_protected:
+            raise _core.Unsupported(
+                f"{program}: is not run, since it could change real files. Linux refuses an "
+                f"overlay ({self.refusal}) and has no Landlock")
+
+    def confined(self, command: Sequence[str]) -> list[str]:
+        """A command that runs another one in the current folder, and among this run's files."""
+        return [sys.executable, "-I", "-S", kernel.__file__, json.dumps(self._asdict()),
+                os.getcwd(), *command]
+
+    def denial(self, what: str) -> str:
+        """Tells the user that a program was kept from changing a real file."""
+        allowed = "the current folder and TMPDIR" if self.holder else (
+            f"TMPDIR, since Linux refused an overlay on the current folder ({self.refusal})")
+        return f"a simulated run changes no real file: {what}\n  It can write only in {allowed}"
+
+    def shows_denial(self, output: str) -> bool:
+        """Whether a program's output has the error by which the kernel protects real files."""
+        return bool(re.search(_OF_MOUNTS if self.holder else _OF_LANDLOCK, output))
 
 
 class _Holder:
@@ -53,6 +86,8 @@ class _Holder:
                 [sys.executable, "-I", "-S", Path(__file__).with_name("folder_holder.py")], cwd="/",
                 stdin=theirs.fileno(), stdout=theirs.fileno(), start_new_session=True)
         self.refusal: str = self._answer() or self._map_ids()
+        if not self.refusal and not kernel.can_restrict_mounts():
+            self.refusal = "the kernel is older than 5.12"
 
     def _map_ids(self) -> str:
         """Maps ids to themselves: all for root, who may use anybody's files, else the user's own.
@@ -128,7 +163,8 @@ def run_folder(identity: str) -> Iterator[RunFolder]:
     try:
         temporary, refusal = holder.ask([folder, mount_point, name, holder.refusal])
         began = time.clock_gettime_ns(_CLOCK_REALTIME_COARSE)
-        yield (RunFolder(0, temporary, (temporary,), began, refusal) if refusal else
+        yield (RunFolder(0, temporary, (temporary,), began, refusal, kernel.landlock_version())
+               if refusal else
                RunFolder(holder.process.pid, temporary, (folder, temporary), began, ""))
         holder.ask(None)
     except BaseException:

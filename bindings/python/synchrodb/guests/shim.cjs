@@ -2,11 +2,13 @@
 //
 // Descriptor 3 has JSON lines: first the seed, then a step a line, as [monotonic nanoseconds, wall
 // milliseconds, input]. When the program has nothing left to do, the step's output ends with the
-// time of the next timer between two NUL bytes.
+// time of the next timer between two NUL bytes. A write that the kernel has refused is reported
+// between two NUL bytes too, after the word "denied".
 "use strict";
 
 const crypto = require("crypto");
 const fs = require("fs");
+const { resolve: absolute } = require("path");
 const { syncBuiltinESMExports } = require("module");
 const { PassThrough } = require("stream");
 const timers = require("timers");
@@ -176,6 +178,61 @@ function installRandomness(seed) {
   Object.defineProperty(process, "pid", { value: 5_000_000 + bytes(2).readUInt16LE() });
 }
 
+// ---- Files.
+
+const CHANGING = ["appendFile", "chmod", "chown", "copyFile", "cp", "link", "mkdir", "mkdtemp", "open",
+  "rename", "rm", "rmdir", "symlink", "truncate", "unlink", "utimes", "writeFile"];
+const reported = new Set();
+
+// The program may catch the error, and must not be blamed for what follows from it. A read-only mount
+// answers EROFS, and Landlock answers EACCES.
+function reportIfDenied(error, call) {
+  const path = String(error?.dest ?? error?.path ?? "");
+  if (!["EROFS", "EACCES"].includes(error?.code) || reported.has(path)) return;
+  const isMissing = ["lstat", "rm", "rmdir", "unlink"].includes(error.syscall) && !fs.existsSync(path);
+  if (isMissing) {
+    error.code = "ENOENT"; // as it would be without the read-only mount
+    return;
+  }
+  reported.add(path);
+  const isOwn = (frame) => !/node:|node_modules/.test(frame) && !frame.includes(__filename);
+  const frame = String(call.stack).split("\n").slice(1).find(isOwn) ?? "";
+  const line = frame.match(/([^/]+:\d+):\d+\)?$/)?.[1] ?? "an unknown line";
+  print(`\0denied ${absolute(path)}\n  at ${line}\0`);
+}
+
+// Wraps a function that throws its error, passes it to a callback, or rejects with it.
+function watched(original) {
+  return function (...args) {
+    const call = new Error();
+    const fail = (error) => {
+      reportIfDenied(error, call);
+      throw error;
+    };
+    const callback = args.at(-1);
+    if (typeof callback === "function") {
+      args[args.length - 1] = (error, ...results) => {
+        reportIfDenied(error, call);
+        return callback(error, ...results);
+      };
+    }
+    try {
+      const result = original.apply(this, args);
+      return result instanceof Promise ? result.catch(fail) : result;
+    } catch (error) {
+      return fail(error);
+    }
+  };
+}
+
+function installFiles() {
+  for (const name of CHANGING) {
+    for (const [owner, key] of [[fs, name], [fs, `${name}Sync`], [fs.promises, name]]) {
+      owner[key] = watched(owner[key]);
+    }
+  }
+}
+
 // Node's event loop is empty: one timer fires, or the next step begins.
 function onIdle() {
   realImmediate(() => {
@@ -193,6 +250,7 @@ if (require("worker_threads").isMainThread) {
   beginStep();
   installTimers();
   installClocks();
+  installFiles();
   Object.defineProperty(process, "stdin", { value: Object.assign(stdin, { fd: 0 }) });
   process.openStdin = () => stdin.resume();
   syncBuiltinESMExports();

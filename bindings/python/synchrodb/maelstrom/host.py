@@ -17,11 +17,12 @@ from .. import _core
 from ..guests import traced
 from ..guests.children import zygote_for
 from ..guests.programs import Program
+from ..guests.run_folder import run_folder
 from .latency import Latency
 from .node import Session
-from .processes import NodeJsProcess, Process, PythonProcess, RealProcess
+from .processes import NodeJsProcess, Observations, Process, PythonProcess, RealProcess
 from .scripts import Script, installed, script_of
-from .traced import LAUNCHER, Observations, TracedProcess
+from .traced import LAUNCHER, TracedProcess
 
 _INIT = {"id": 0, "src": "c0", "dest": "n0",
          "body": {"type": "init", "node_id": "n0", "node_ids": ["n0"], "msg_id": 1}}
@@ -212,15 +213,17 @@ class Maelstrom:
 
     def _spawner(self, stack: contextlib.ExitStack,
                  seen: Observations) -> Callable[[int, int], Process]:
-        if self.entries:
-            zygote = stack.enter_context(zygote_for(self, "simulated"))
-            return lambda seed, number: PythonProcess(zygote, self, seed, number)
-        if self.real_time:
-            return lambda *_: RealProcess(self.command, self.cpu_limit)
         if self.traced:
             launch = _launch(self)
             return lambda seed, number: TracedProcess(launch, seed, number + 1, seen)
-        return lambda seed, _: NodeJsProcess(self.command, self.cpu_limit, seed)
+        folder = stack.enter_context(run_folder(self.file))
+        if self.entries:
+            zygote = stack.enter_context(zygote_for(self, "simulated"))
+            return lambda seed, number: PythonProcess(zygote, self, seed, number, folder, seen)
+        folder.require_protection(self.file)
+        if self.real_time:
+            return lambda *_: RealProcess(self.command, self.cpu_limit, folder, seen)
+        return lambda seed, _: NodeJsProcess(self.command, self.cpu_limit, seed, folder, seen)
 
 
 def _launch(program: Maelstrom) -> _core.Launch:
@@ -244,6 +247,10 @@ def _starts_traced(program: Maelstrom) -> tuple[bool, Observations]:
 def _failure_to_start(program: Maelstrom) -> str:
     """Empty unless a program answers `init` in real time, but not under the supervisor."""
     starts, seen = _starts_traced(program)
-    if starts or not _answers(RealProcess(program.command, program.cpu_limit)):
+    if starts:
         return ""
+    with run_folder(program.file) as folder:
+        folder.require_protection(program.file)
+        if not _answers(RealProcess(program.command, program.cpu_limit, folder, Observations())):
+            return ""
     return "; ".join(["it does not start under the supervisor", *seen.limits])

@@ -13,6 +13,7 @@ import signal
 import tempfile
 import time
 from collections.abc import Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -21,15 +22,19 @@ from ..guests import endings
 from ..guests.children import Child, Zygote
 from ..guests.programs import Guest, packed
 from ..guests.python import machine, stdio
+from ..guests.run_folder import RunFolder
 from ..guests.supervisor import LOG, OLDER_LOG, Supervised
 
 SHIM = Path(endings.__file__).with_name("shim.cjs")
 MAX_LOG_BYTES = 1 << 20
 #: A step in virtual time may take this many seconds of real time, beyond three `cpu_limit`s.
 _MAX_BLOCKED = 30
+_MAX_LIMITS = 10
 _POLL_SECONDS = 0.05
 #: Ends the output of each step of the shim, with the time of its next timer.
 _STEP_END = re.compile(rb"\0(\d*)\0\Z")
+#: The shim reports so that the kernel has refused a write, with its path and its line.
+_DENIAL = re.compile(rb"\0denied ([^\0]*)\0")
 _FLOOD = f"printed more than {stdio.MAX_STEP_BYTES >> 20} MiB at once"
 #: A real process is polled this often after a message, and at least that often.
 _FIRST_POLL_NS, _LAST_POLL_NS = 1_000_000, 10_000_000
@@ -46,6 +51,34 @@ class Broken(Exception):
     def __init__(self, violated: str, words: str) -> None:
         super().__init__(words)
         self.violated = violated
+
+
+@dataclass
+class Observations:
+    """What the tester has noticed in one run, besides messages."""
+
+    #: What a program was denied here, but would have got outside a test; each in words, once.
+    limits: dict[str, None] = field(default_factory=dict)
+    #: The size and the time of each installed file that a program has opened.
+    installed_files: dict[str, str] = field(default_factory=dict)
+    #: Whether a node outside the supervisor was kept from changing a real file.
+    has_denied_a_write: bool = False
+
+    def add_limit(self, words: str) -> None:
+        """Keeps the first few."""
+        if len(self.limits) < _MAX_LIMITS:
+            self.limits[words] = None
+
+    def add_denial(self, folder: RunFolder, what: str) -> None:
+        """Notes that a node was kept from changing a real file."""
+        self.has_denied_a_write = True
+        self.add_limit(folder.denial(what))
+
+    def look_for_denial(self, folder: RunFolder, output: str) -> None:
+        """Where no shim sees a write, only a node's own output tells that it was refused."""
+        line = next(filter(folder.shows_denial, output.splitlines()), "")
+        if line and not self.has_denied_a_write:
+            self.add_denial(folder, line.strip()[:200])
 
 
 class Step(NamedTuple):
@@ -106,11 +139,12 @@ class Process:
 class PythonProcess(Process):
     """A Python program in virtual time, whose standard streams are simulated."""
 
-    def __init__(self, zygote: Zygote, app: Guest, seed: int, number: int) -> None:
-        self._app, self._log = app, bytearray()
+    def __init__(self, zygote: Zygote, app: Guest, seed: int, number: int, folder: RunFolder,
+                 seen: Observations) -> None:
+        self._app, self._log, self._files, self._seen = app, bytearray(), folder, seen
         entry = functools.partial(stdio.run, packed(app.entries[0]))
         self._child = Child(zygote, app, entry, url="", seed=seed, number=number,
-                            hostname=f"node{number}")
+                            hostname=f"node{number}", run_folder=folder._asdict())
         self._started = False
 
     def step(self, now: int, wall: int, data: bytes) -> Step:
@@ -134,6 +168,9 @@ class PythonProcess(Process):
         written = {action[0]: action[1] for action in actions}
         self._log += written.get(2, b"")
         del self._log[:-MAX_LOG_BYTES]
+        for _, path, site in (action for action in actions if action[0] == "denied"):
+            line = endings.Sources(self._app).cited(site)
+            self._seen.add_denial(self._files, f"{path}\n  at {line}")
         if "open" in written:
             raise _core.Unsupported("a connection is not available to a node in virtual time")
         return Step(written.get(1, b""), deadline, ending and self._broken(ending))
@@ -156,6 +193,7 @@ class PythonProcess(Process):
                 f"{sources.cited(ending['site'])}; run the program in real time")
         finding = endings.finding_of(self._app, "the node", ending)
         assert finding is not None
+        self._seen.look_for_denial(self._files, finding.detail)
         if kind == "internal":
             raise _core.Error(finding.detail)
         return Broken("node-assertion" if kind == "assertion" else "node-exit",
@@ -169,14 +207,15 @@ class PythonProcess(Process):
 class _Piped(Process):
     """A supervised program. Its input, on the descriptor `input_at`, and output are named pipes."""
 
-    def __init__(self, command: Sequence[str], input_at: int) -> None:
-        self._unsent = bytearray()
+    def __init__(self, command: Sequence[str], input_at: int, folder: RunFolder,
+                 seen: Observations) -> None:
+        self._unsent, self._files, self._seen = bytearray(), folder, seen
         with contextlib.ExitStack() as stack:
             self._folder = Path(tempfile.mkdtemp(prefix="synchrodb-node-"))
             stack.callback(shutil.rmtree, self._folder, ignore_errors=True)
             self._input, self._output = (self._pipe(stack, name) for name in ("in", "out"))
-            script = f'exec {input_at}<in >out && cd -- "$0" && exec "$@"'
-            self._supervised = Supervised([["sh", "-c", script, os.getcwd(), *command]],
+            script = f'exec {input_at}<in >out && exec "$@"'
+            self._supervised = Supervised([["sh", "-c", script, "sh", *folder.confined(command)]],
                                           self._folder)
             stack.callback(self._supervised.kill)
             self._supervised.start()
@@ -210,14 +249,16 @@ class _Piped(Process):
             self._supervised.kill()
             files = [self._folder / name for name in (OLDER_LOG, LOG)]
             log = b"".join(file.read_bytes() for file in files if file.exists())
+        self._seen.look_for_denial(self._files, log.decode(errors="replace"))
         return log[-MAX_LOG_BYTES:]
 
 
 class NodeJsProcess(_Piped):
     """Node, whose timers, clocks, random numbers and standard input are those of `shim.cjs`."""
 
-    def __init__(self, command: Sequence[str], cpu_limit: float, seed: int) -> None:
-        super().__init__([command[0], "--require", str(SHIM), *command[1:]], 3)
+    def __init__(self, command: Sequence[str], cpu_limit: float, seed: int, folder: RunFolder,
+                 seen: Observations) -> None:
+        super().__init__([command[0], "--require", str(SHIM), *command[1:]], 3, folder, seen)
         self._cpu_limit = cpu_limit
         self._unsent += b'"%d"\n' % seed
 
@@ -227,13 +268,19 @@ class NodeJsProcess(_Piped):
         began, cpu_before = time.monotonic(), None
         while not (broken := self._exchange(output, _POLL_SECONDS)):
             if end := _STEP_END.search(output[-32:]):
-                return Step(bytes(output[:-len(end[0])]), int(end[1]) if end[1] else None)
+                return Step(self._messages(output[:-len(end[0])]), int(end[1]) if end[1] else None)
             if (elapsed := time.monotonic() - began) > _POLL_SECONDS:
                 cpu = _cpu_seconds(self._supervised.pids)
                 cpu_before = cpu if cpu_before is None else cpu_before
                 if broken := self._overdue(elapsed, cpu - cpu_before):
                     break
-        return Step(bytes(output), None, broken)
+        return Step(self._messages(output), None, broken)
+
+    def _messages(self, output: bytearray) -> bytes:
+        """The output without the shim's reports, which are noted."""
+        for report in _DENIAL.findall(output):
+            self._seen.add_denial(self._files, report.decode(errors="replace"))
+        return _DENIAL.sub(b"", bytes(output))
 
     def _overdue(self, elapsed: float, computed: float) -> Broken | None:
         if computed > self._cpu_limit:
@@ -245,8 +292,9 @@ class NodeJsProcess(_Piped):
 class RealProcess(_Piped):
     """Any program. Each step waits until as much real time has passed as virtual time."""
 
-    def __init__(self, command: Sequence[str], cpu_limit: float) -> None:
-        super().__init__(command, 0)
+    def __init__(self, command: Sequence[str], cpu_limit: float, folder: RunFolder,
+                 seen: Observations) -> None:
+        super().__init__(command, 0, folder, seen)
         self._start_limit = 3 * cpu_limit
         self._last: tuple[int, float] | None = None  # the last step in virtual and in real time
         self._interval = _FIRST_POLL_NS

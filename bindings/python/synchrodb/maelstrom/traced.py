@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import signal
-from dataclasses import dataclass, field
 
 from .. import _core
-from .processes import MAX_LOG_BYTES, Broken, Process, Step, exited
+from .processes import MAX_LOG_BYTES, Broken, Observations, Process, Step, exited
 
-_MAX_LIMITS, _MAX_TURNS_TO_KILL = 10, 100
+_MAX_TURNS_TO_KILL = 100
 #: This shell runs the program and ends as that does. On SIGUSR1 it kills the program instead, skips
 #: input up to the line "restart", and runs it again. So a node keeps its files when it is killed.
 LAUNCHER = ("/bin/sh", "-c", """exec 3<&0
@@ -16,21 +15,6 @@ trap 'kill -KILL -$!; wait; until [ "$line" = restart ]; do read -r line; done' 
 until line=; setsid "$@" <&3 3<&- & wait $!; status=$?; [ -z "$line" ]; do :; done
 [ $status -le 128 ] || kill -$((status - 128)) $$
 exit $status""", "node")
-
-
-@dataclass
-class Observations:
-    """What the supervisor has noticed in one run, besides messages."""
-
-    #: What a program was denied here, but would have got in real time; each in words, once.
-    limits: dict[str, None] = field(default_factory=dict)
-    #: The size and the time of each installed file that a program has opened.
-    installed_files: dict[str, str] = field(default_factory=dict)
-
-    def add_limit(self, words: str) -> None:
-        """Keeps the first few."""
-        if len(self.limits) < _MAX_LIMITS:
-            self.limits[words] = None
 
 
 class GaveUp(Broken):
@@ -95,7 +79,9 @@ class TracedProcess(Process):
         if kind == "installed":
             self._seen.installed_files[text] = f"{subject} {number}"
         elif kind == "refused-call":
-            self._seen.add_limit(f"the supervisor refused the system call {text}")
+            # It names a system call in one word, and anything else in several.
+            what = text if " " in text else f"the system call {text}"
+            self._seen.add_limit(f"the supervisor refused {what}")
         elif kind == "dial":
             self._seen.add_limit(f"the supervisor refused a connection to {text}:{number}")
             self._inputs.append(("refused", subject, 0, b""))

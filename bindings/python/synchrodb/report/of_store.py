@@ -57,5 +57,5 @@ def files_of(entry: Entry) -> str:
     items = "".join(
         f'<li><a href="files/{markup.escaped(quote(name))}">{markup.escaped(name)}</a> '
         f'<span class="soft">{(entry.path / name).stat().st_size:,} bytes</span></li>'
-        for name in entry.files)
+        for name in entry.files if not name.endswith(".pickle"))
     return section("Files", f"<ul>{items}</ul>")

@@ -112,7 +112,8 @@ class _Handler(BaseHTTPRequestHandler):
         return self._file(entry, "/".join(parts[3:])) if parts[2] == "files" else self._missing()
 
     def _file(self, entry: Entry, name: str) -> tuple[HTTPStatus, str, bytes]:
-        if name not in entry.files:
+        # Every user of this machine reaches the server, and a pickle may hold a test's secrets.
+        if name not in entry.files or name.endswith(".pickle"):
             return self._missing()
         path = (entry.path / name).resolve()
         if not path.is_relative_to(entry.path.resolve()):  # a link that leads elsewhere

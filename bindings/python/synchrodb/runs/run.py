@@ -14,6 +14,7 @@ from typing import Any
 from .. import _core
 from ..backends.base import SAMPLE_EVERY, Backend, Execution, changed_files
 from ..backends.builtin import Builtin
+from ..display.passwords import Passwords, without_passwords
 from ..histories.history import History
 from ..histories.table import Table
 from ..nemesis.processes import is_power_outage
@@ -396,7 +397,7 @@ class Run(Replayable):
         """What gives this run again: one command, or, where Python code takes part, a call of its
         `test`. A plan that no seed gives is written to a file of the temporary folder for it."""
         if self._reproduce or self.plan is None:
-            return self._reproduce
+            return without_passwords(self._reproduce)
         if self.plain and not self.plan.needs:
             return reproducing_command(self.plan)
         if self.test is None:
@@ -555,7 +556,17 @@ def run_of(backend: Backend, asked: _core.Plan, done: Execution, test: Any = Non
     run.events, run.explainer, run.listable = done.events, done.explainer, done.listable
     run.machine_events, run.installed_files = done.machine_events, done.installed_files
     run.peer_messages, run.key_prefix = done.peer_messages, done.key_prefix
+    if run.detail or run.logs or run.machine_events:
+        _mask_passwords(run, done.passwords or Passwords())
     return run
+
+
+def _mask_passwords(run: Run, known: Passwords) -> None:
+    """Programs and servers print what they like, and a run's texts are stored and passed on."""
+    run.detail, run.cause = known.mask(run.detail), known.mask(run.cause)
+    run.logs = {name: known.mask(log) for name, log in run.logs.items()}
+    run.machine_events = [event._replace(text=known.mask(event.text))
+                          for event in run.machine_events] or ()
 
 
 def made(run: Run) -> Run:

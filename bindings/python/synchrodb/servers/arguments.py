@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ..display.described import described
+from ..display.passwords import without_passwords
 
 
 def source_of(value: Any) -> str:
@@ -45,7 +46,8 @@ class Arguments:
         self._omitted = {name: source_of(value) for name, value in values.items()}
 
     def as_code(self, constructor: Any, nodes: int) -> str:
-        """What stands between the parentheses, with so many nodes and without default values."""
+        """What stands between the parentheses, with so many nodes and without default values.
+        Passwords are masked."""
         parameters = dict(list(inspect.signature(constructor).parameters.items())[1:])
         names = [name for name, each in parameters.items()
                  if each.kind is each.POSITIONAL_OR_KEYWORD]
@@ -59,4 +61,4 @@ class Arguments:
         defaults = {name: source_of(each.default) for name, each in parameters.items()}
         given = [f"{name}={named[name]}" for name in {**defaults, **named} if name in named
                  and named[name] not in (defaults.get(name), self._omitted.get(name))]
-        return ", ".join([*positional, *given])
+        return without_passwords(", ".join([*positional, *given]))

@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Any, ClassVar, TypeVar
 
 from .. import _core
+from ..display.passwords import command_line, without_passwords
 from ..guests.supervisor import Supervised
 from ..workloads.base import read
 from . import clock_shift
@@ -652,9 +653,10 @@ def check_integers(**arguments: object) -> None:
 
 def _check_alive(node: Any) -> None:
     if not node.alive:
+        log = without_passwords(node.log()[-2000:])
         raise ClusterError(f"node {node.id} ended with {node.exit_code}: "
-                           f"{' '.join(node.process.command)}\n"
-                           f"{last_words(node.log()[-2000:], node.exit_code)}")
+                           f"{command_line(node.process.command)}\n"
+                           f"{last_words(log, node.exit_code)}")
 
 
 def _port_error(node: Any, name: str, why: str) -> ClusterError:

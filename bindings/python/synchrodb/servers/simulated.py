@@ -8,6 +8,7 @@ import time
 from collections.abc import Iterable
 
 from .. import _core
+from ..display.passwords import command_line, without_passwords
 from ..guests import traced
 from ..nemesis.programs import DAMAGING, describe_fault
 from ..verdict import Finding, excused, unknown
@@ -263,8 +264,8 @@ class SimulatedServers:
         if not self._formed:
             raise ClusterError("\n".join(filter(None, [
                 f"node {event.node} cannot start: {event.text}",
-                " ".join(self._machines[event.node].command), self._tail(event.node),
-                self.refusals])))
+                command_line(self._machines[event.node].command),
+                without_passwords(self._tail(event.node)), self.refusals])))
         if event.kind == "exited" and event.node not in self._damaged:
             self.finding = self.finding or Finding(
                 "violation", "node-exit", detail=f"{words}\n{self._tail(event.node)}")

@@ -16,7 +16,8 @@ import types
 from collections.abc import Callable
 from typing import Any, NoReturn
 
-from . import frames, futures, namespaces
+from ..confinement import kernel
+from . import frames, futures
 from .reports import reporter, whereabouts
 
 _MAX_PRINTS = 10_000
@@ -47,19 +48,18 @@ class _Output(io.RawIOBase):
         return len(data)
 
 
-def prepare(job: dict[str, Any]) -> None:
-    """Gives this process the tester's folder, environment and import path."""
-    files = job.get("run_folder")
-    if files and files["holder"]:
-        namespaces.join(files["holder"])
+def prepare(job: dict[str, Any], confined: bool) -> list[str]:
+    """Gives this process the tester's folder, environment and import path. Returns the folders
+    whose changes end with the run. If it is `confined`, the kernel protects all others."""
+    files = job["run_folder"]
+    private = kernel.enter(files, confined)
     os.chdir(job["folder"])
     if os.environ != job["environment"]:
         os.environ.clear()
         os.environ.update(job["environment"])
     os.environ["REDIS_URL"] = job["url"]
-    if files:
-        os.environ["TMPDIR"] = files["temporary"]
-        tempfile.tempdir = None
+    os.environ["TMPDIR"] = files["temporary"]
+    tempfile.tempdir = None
     sys.path[:] = job["path"]
     if not job["debug"]:
         nothing = os.open(os.devnull, os.O_RDWR)
@@ -70,6 +70,7 @@ def prepare(job: dict[str, Any]) -> None:
         line_buffering=True)
     sys.breakpointhook = _break if job["debug"] else lambda *_, **__: None
     reporter.post_mortem = _post_mortem if job["debug"] else None
+    return private
 
 
 def _debugger() -> Any:

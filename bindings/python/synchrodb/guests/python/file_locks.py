@@ -13,10 +13,11 @@ import importlib.util
 from collections.abc import Callable
 from typing import Any
 
+from .file_guard import guard
 from .scheduler import scheduler
 
 _RETRY_SECONDS = 0.002
-_SQLITE_BUSY = 5
+_SQLITE_BUSY, _SQLITE_READONLY, _SQLITE_CANTOPEN = 5, 8, 14
 
 
 def _polling(lock: Callable[..., Any]) -> Callable[..., Any]:
@@ -41,7 +42,10 @@ def _while_busy(connection: Any, call: Callable[..., Any], *arguments: Any, **na
         try:
             return call(*arguments, **named)
         except connection.OperationalError as error:
-            if getattr(error, "sqlite_errorcode", 0) != _SQLITE_BUSY or scheduler.now >= until:
+            code = getattr(error, "sqlite_errorcode", 0)
+            if connection.real_file and code & 0xFF in (_SQLITE_READONLY, _SQLITE_CANTOPEN):
+                guard.report(connection.real_file)
+            if code != _SQLITE_BUSY or scheduler.now >= until:
                 raise
         scheduler.sleep(_RETRY_SECONDS)
 
@@ -71,6 +75,18 @@ class _Connection:
     """Goes before a class of SQLite's connections."""
 
     busy_seconds = 0.0
+    #: The path of its database, if that lies outside the run's folders.
+    real_file = ""
+
+    def protect_real_file(self) -> None:
+        """SQLite opens its files in C, where the guard does not see it."""
+        cursor = getattr(super(), "cursor")()
+        cursor.row_factory = None
+        path = cursor.execute("pragma database_list").fetchall()[0][2]
+        if guard.is_real(path):
+            self.real_file = path
+            cursor.execute("pragma query_only = on")
+        cursor.close()
 
     def take_over_timeout(self) -> None:
         """Keeps the busy timeout here, so that SQLite itself never waits."""
@@ -121,6 +137,7 @@ def _install_sqlite() -> None:
         connection = connect(*arguments, factory=_mixed(_Connection, factory), **named)
         if isinstance(connection, _Connection):
             connection.take_over_timeout()
+            connection.protect_real_file()
         return connection
 
     for module in (sqlite3, sqlite3.dbapi2):

@@ -14,8 +14,8 @@ import threading
 from types import FrameType
 from typing import Any, NoReturn
 
-from . import (channel, entry, event_loop, file_locks, file_times, frames, hashes, machine, seccomp,
-               signals, sockets, threads)
+from . import (channel, entry, event_loop, file_guard, file_locks, file_times, frames, hashes,
+               machine, seccomp, signals, sockets, threads)
 from .preemption import preemption
 from .reports import reporter
 from .scheduler import scheduler
@@ -36,6 +36,7 @@ def install() -> None:
     sockets.install()
     event_loop.install()
     signals.install()
+    file_guard.install()
     file_locks.install()
     file_times.install()
     hashes.install()
@@ -97,13 +98,14 @@ def _step(message: tuple[Any, ...], cpu_limit: float, is_service: bool) -> None:
     reporter.step(deadline)
 
 
-def serve(descriptor: int, job: dict[str, Any]) -> NoReturn:
-    """Runs a job until it ends. The message None asks where its threads wait, and ends it."""
+def serve(descriptor: int, job: dict[str, Any], private: list[str]) -> NoReturn:
+    """Runs a job, which may change only the `private` folders, until it ends. The message None asks
+    where its threads wait, and ends it."""
     machine.become(job["seed"], job["number"], job["hostname"])
     signal.signal(signal.SIGPROF, _too_long)
     sys.addaudithook(_audit)
-    if files := job.get("run_folder"):
-        file_times.begin(files["private"], files["began"])
+    file_guard.guard.begin(private)
+    file_times.begin(job["run_folder"]["private"], job["run_folder"]["began"])
     if job.get("preempt"):
         preemption.allow(job["seed"])
         entry.tracers.append(preemption.trace)

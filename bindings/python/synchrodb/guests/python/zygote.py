@@ -50,8 +50,8 @@ def _child(descriptor: int, simulated: Any) -> NoReturn:
     reporter.descriptor = descriptor
     try:
         job = channel.receive(descriptor)
-        entry.prepare(job)
-        simulated.serve(descriptor, job) if simulated else real.serve(job)
+        private = entry.prepare(job, confined=bool(simulated))
+        simulated.serve(descriptor, job, private) if simulated else real.serve(job)
     except BaseException as error:
         reporter.end("internal", chain=frames.raised(error))
     finally:

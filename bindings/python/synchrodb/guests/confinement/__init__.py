@@ -1,0 +1,1 @@
+"""How the kernel keeps a simulated program from changing real files."""
