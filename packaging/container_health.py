@@ -40,7 +40,10 @@ def servers_under(pid: int) -> Iterator[Path]:
 
 
 def options_of(server: Path, environment: dict[str, str]) -> dict[str, Any]:
-    command = [str(server / "exe"), *strings_in(server, "cmdline")[1:], "--print-config"]
+    # Without any other flag, --print-config would print the defaults and ignore the environment.
+    flags = strings_in(server, "cmdline")[1:] or [
+        "--config", environment.get("SYNCHRODB_CONFIG") or os.devnull]
+    command = [str(server / "exe"), *flags, "--print-config"]
     printed = subprocess.check_output(command, env=environment, cwd=server / "cwd", text=True)
     return {name: value for section in tomllib.loads(printed).values()
             for name, value in section.items()}

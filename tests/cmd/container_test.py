@@ -113,8 +113,10 @@ class Container(unittest.TestCase):
     def test_the_image_keeps_protected_mode(self):
         settings = dict(word.split("=") for name, rest in instructions() if name == "ENV"
                         for word in rest.split())
-        printed = subprocess.check_output([self.binaries / "synchrodb-server", "--print-config"],
-                                          env=settings, text=True)
+        printed = subprocess.check_output(
+            [self.binaries / "synchrodb-server", "--config", os.devnull, "--print-config"],
+            env=settings, text=True)
+        self.assertIn('\ndir = "/data"\n', printed)
         self.assertIn("\nprotected-mode = true\n", printed)
 
     def start(self, *flags, **variables):
@@ -124,7 +126,7 @@ class Container(unittest.TestCase):
         shell = subprocess.Popen(
             ["/bin/sh", "-c", '"$@"; exit', "sh", self.binaries / "synchrodb-server", *flags],
             env={"SYNCHRODB_PORT": str(free_port()), "SYNCHRODB_RPC_PORT": str(free_port()),
-                 **variables}, cwd=folder, stderr=subprocess.DEVNULL, start_new_session=True)
+                 **variables}, cwd=folder, start_new_session=True)
         self.addCleanup(shell.wait)
         self.addCleanup(os.killpg, shell.pid, signal.SIGKILL)
         return shell
@@ -136,14 +138,16 @@ class Container(unittest.TestCase):
     def test_the_health_check_finds_the_ports_wherever_they_are_set(self):
         for server in (self.start("--http-port", str(free_port()), "--requirepass", "unknown"),
                        self.start("--config", "node.toml"),
+                       self.start(SYNCHRODB_CONFIG="node.toml"),
+                       self.start(SYNCHRODB_HTTP_PORT=str(free_port())),
                        self.start(SYNCHRODB_HTTP_PORT="0", SYNCHRODB_CLUSTER_SECRET="s" * 16)):
-            wait_until(lambda: self.health(server).returncode == 0, "it is healthy")
+            wait_until(lambda: self.health(server).returncode == 0, lambda: self.health(server))
 
     def test_a_node_without_a_leader_is_not_healthy(self):
         own, absent = free_port(), free_port()
         server = self.start("--config", "node.toml", "--rpc-port", str(own),
                             "--initial-cluster", f"1=127.0.0.1:{own},2=127.0.0.1:{absent}")
-        wait_until(lambda: self.health(server).stdout, "the node says why it is not ready")
+        wait_until(lambda: self.health(server).stdout, lambda: self.health(server))
         self.assertEqual(self.health(server).returncode, 1)
 
     def test_three_nodes_know_each_other(self):
