@@ -134,19 +134,25 @@ def test_a_test_ends_as_it_would_without_the_marker(session):
     assert "pytest test_mine.py::TestLuck::test_lucky --synchrodb-seeds==" in out
 
 
-def test_a_connection_error_does_not_hide_the_assertion_of_a_later_seed(session, tmp_path_factory):
-    raised = tmp_path_factory.mktemp("outside") / "raised"
-    outcomes, out = session(f"""
-        @pytest.mark.synchrodb_app(seeds=40, nemesis=None)
-        def test_both():
+def test_a_connection_error_does_not_hide_the_assertion_of_a_later_seed(session):
+    outcomes, out = session("""
+        def fail():
             redis.Redis().ping()
             if random.random() < 0.8:
-                open({str(raised)!r}, "w").close()
                 raise redis.ConnectionError
             assert False, "the " + "assertion"
+
+        @pytest.mark.synchrodb_app(seeds=40, nemesis=None)
+        def test_both():
+            fail()
+
+        @pytest.mark.synchrodb_app(seeds=1, nemesis=None)
+        def test_first_seed():
+            fail()
         """)
-    assert outcomes == {"both": "FAILED"} and "the assertion" in out, out
-    assert raised.exists()
+    assert outcomes == {"both": "FAILED", "first_seed": "FAILED"}, out
+    of_both, _, of_first_seed = out.partition("_ test_first_seed _")
+    assert "the assertion" in of_both and "ConnectionError at" in of_first_seed, out
 
 
 @pytest.mark.long

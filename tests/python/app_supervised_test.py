@@ -54,7 +54,7 @@ def test_a_failure_in_another_language_has_its_kind_and_line(write, tmp_path, ca
 @pytest.mark.parametrize("script, verdict, words", [
     ("echo bad >&2; exit 3", "violation", "exit with status 3\nIn sh\n  bad"),
     ("echo 'Error: read ECONNRESET' >&2; exit 1", "violation", "Error: read ECONNRESET"),
-    ("touch /etc/mine", "unknown", "most files are read-only"),
+    ("touch /etc/mine", "unknown", "a change of the real file /etc/mine"),
     ("redis-cli -s /run/redis.sock ping", "unknown", "use TCP"),
     ("while :; do :; done", "unknown", "the simulator gave up on sh")])
 def test_what_is_not_a_commands_fault_is_unknown(write, script, verdict, words):

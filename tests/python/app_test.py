@@ -223,10 +223,14 @@ def test_without_the_supervisor_what_greenlets_lack_is_refused_by_name(simulate,
 
 
 def test_a_program_that_does_not_repeat_is_told_where(simulate, tmp_path_factory):
-    outside = tmp_path_factory.mktemp("outside")  # the current folder is fresh in each run
-    with pytest.warns(sdb.NotRepeatable, match="one sends SET k 1 by main at main.py:4.*SET k 2"):
-        simulate(f"r.ping(); path = {str(outside / 'file')!r}\n"
-                 "with open(path, 'a') as file: file.write('x')\nr.set('k', os.path.getsize(path))")
+    path = tmp_path_factory.mktemp("outside") / "pipe"  # each run takes another byte from it
+    os.mkfifo(path)
+    with open(path, "r+b", buffering=0) as pipe:
+        pipe.write(b"123456")
+        with pytest.warns(sdb.NotRepeatable,
+                          match="one sends SET k 1 by main at main.py:4.*SET k 2"):
+            simulate(f"r.ping()\npipe = open({str(path)!r}, 'rb', buffering=0)\n"
+                     "r.set('k', pipe.read(1))")
 
 
 def test_bad_applications_are_refused(program):

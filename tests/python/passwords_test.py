@@ -32,7 +32,8 @@ def exchanged(command, reply=b"+OK\r\n"):
 
 @pytest.mark.parametrize("command", [
     "AUTH pw", "auth shop pw", "HELLO 3 AUTH shop pw SETNAME n", "HELLO 3 SETNAME n AUTH shop pw",
-    "ACL SETUSER shop on >pw <pw #pw !pw allkeys +get", "CONFIG SET port 1 requirepass pw masterauth pw",
+    "ACL SETUSER shop on >pw <pw #pw !pw allkeys +get",
+    "CONFIG SET port 1 requirepass pw masterauth pw",
     "config set cluster-secret pw tls-key-file-pass pw", "MIGRATE db 1 auth 0 5 COPY AUTH pw",
     "MIGRATE db 1 k 0 5 AUTH2 shop pw KEYS a", "SENTINEL SET master auth-pass pw",
     "SENTINEL CONFIG SET sentinel-pass pw"])
@@ -41,7 +42,7 @@ def test_a_command_loses_its_passwords_and_nothing_else(command):
 
 
 @pytest.mark.parametrize("command, reply, shown", [
-    ("CONFIG GET *", encode("port", "1", "requirepass", "pw"), "[port, 1, requirepass, (password)]"),
+    ("CONFIG GET *", encode("hz", "1", "requirepass", "pw"), "[hz, 1, requirepass, (password)]"),
     ("CONFIG GET *", b"%1\r\n+masterauth\r\n+pw\r\n", "[masterauth, (password)]"),
     ("EXEC", b"*1\r\n" + encode("requirepass", "pw"), "[[requirepass, (password)]]"),
     ("ACL GENPASS", b"$2\r\npw\r\n", "(password)"),
@@ -85,7 +86,7 @@ def test_nothing_that_a_failure_leaves_has_its_password(write, tmp_path, capsys)
         r.execute_command("AUTH", "default", "literal-9")
         r.pipeline(False).execute_command("ACL", "SETUSER", "x", ">" + key, "nonsense").execute()
         """)
-    assert main(["app", file, "--seed", "0", "--faults", "none", "--", "--password", "flag-77"]) == 1
+    assert main(["app", file, "--seed=0", "--faults=none", "--", "--password", "flag-77"]) == 1
     stored = {path.name: path.read_bytes().decode(errors="replace")
               for path in Path("store").rglob("*") if path.is_file() and path.suffix != ".pickle"}
     assert {"explanation.html", "history.jsonl", "plan.json"} <= stored.keys()

@@ -1,4 +1,4 @@
-"""A simulated run changes no real file, whichever way it runs a program and whatever Linux offers."""
+"""A simulated run changes no real file, however it runs a program and whatever Linux offers."""
 
 import os
 import sqlite3
@@ -38,7 +38,8 @@ def on(*kernels):
 
 
 def state_of(folder):
-    return {path: (path.is_file() and path.read_bytes(), path.stat().st_mode, path.stat().st_mtime_ns)
+    return {path: (path.is_file() and path.read_bytes(), path.stat().st_mode,
+                   path.stat().st_mtime_ns)
             for path in (folder, *folder.rglob("*"))}
 
 
@@ -61,7 +62,8 @@ def test_each_kind_of_change_is_refused(linux, write, archive):
     run, = runs(write(f"""
         import pathlib, shutil, sqlite3, tempfile
         A, T = pathlib.Path({str(archive)!r}), pathlib.Path(tempfile.gettempdir())
-        (T / "own").touch(); (T / "link").symlink_to(A / "ledger"); (T / "loose").symlink_to(A / "x")
+        (T / "own").touch(); (T / "link").symlink_to(A / "ledger")
+        (T / "loose").symlink_to(A / "x")
         inside = os.open(A, os.O_RDONLY)
         changes = '''open(A / "ledger", "a"); open(A / "new", "x"); open(T / "link", "w")
             open(T / "loose", "w"); os.open("ledger", os.O_WRONLY, dir_fd=inside)
@@ -107,7 +109,7 @@ def test_a_program_that_was_hindered_is_unknown_with_the_path_and_the_line(linux
             os.remove({str(archive / "ledger")!r})
         assert r.incr("n") and not os.path.exists({str(archive / "ledger")!r})
         """))
-    assert run.verdict == "unknown"
+    assert (run.verdict, run.cause) == ("unknown", f"{DENIED}: {archive}/ledger")
     assert run.detail.startswith(f"{DENIED}: {archive}/ledger\n  at main.py:4  os.remove(")
 
 
@@ -136,7 +138,8 @@ def test_a_supervised_program_that_hides_the_error_is_unknown(write, change):
         real = Path(folder, "ledger")
         real.write_text("paid")
         before = state_of(real.parent)
-        run, = runs(sdb.Program("sh", "-c", f"redis-cli ping; ({change.format(real)}) 2>&-; exit 1"))
+        run, = runs(sdb.Program("sh", "-c",
+                                f"redis-cli ping; ({change.format(real)}) 2>&-; exit 1"))
         assert state_of(real.parent) == before
     assert run.verdict == "unknown" and f"a change of the real file {real}" in run.detail
 
@@ -149,7 +152,8 @@ try: open(sys.argv[1], "x").close()
 except OSError: sys.exit(1)
 for line in sys.stdin:
     asked = json.loads(line)
-    body = dict(asked["body"], type=asked["body"]["type"] + "_ok", in_reply_to=asked["body"]["msg_id"])
+    body = asked["body"]
+    body.update(type=body["type"] + "_ok", in_reply_to=body["msg_id"])
     print(json.dumps({"src": asked["dest"], "dest": asked["src"], "body": body}), flush=True)
 """,
     "node.js": """const fs = require("fs");

@@ -96,7 +96,8 @@ class Play:
         more = servers.record()
         more["installed_files"] = more.get("installed_files", {}) | hosts.installed_files
         mask_passwords(events, servers.passwords)
-        return Outcome(recording, servers.excuse(excused(finding, excuse) or finding), events,
+        finding = servers.excuse(excused(finding, excuse) or finding)
+        return Outcome(recording, finding._replace(cause=finding.cause.partition("\n")[0]), events,
                        hosts.has_supervised or servers.are_supervised, more, servers.passwords)
 
     def _move_to_supervisor(self, process: Any, ending: dict[str, Any]) -> None:
