@@ -41,7 +41,7 @@ endef
 define built
 	$(call configured,$(1))
 	@[ -e build/$(1)/.ninja_log ] || \
-	  echo "== The first build ($(1)) takes a few minutes on two cores, and later ones seconds."
+	  echo "== The first build ($(1)) takes about 10 minutes on two cores, and later ones seconds."
 	@cmake --build --preset $(1) -j $(JOBS) --target $(2)
 endef
 
@@ -74,8 +74,15 @@ defects-sim-build: setup-build
 sim-build: setup-build
 	$(call built,release,synchrodb-sim)
 
+# The module is built for the distribution's Python, whatever `python3` is on the PATH.
 .PHONY: demo
-demo: defects-sim-build ## A simulated cluster under faults; then a planted bug, found, shrunk and explained
+demo: ## A bug in an ordinary redis-py program, found, shrunk and explained
+	@.ci/setup build demo && mkdir -p build
+	$(call built,release,synchrodb_core)
+	@PYTHONPATH=$(CURDIR)/build/release/python /usr/bin/python3 -B -m synchrodb demo
+
+.PHONY: demo-store
+demo-store: defects-sim-build ## A simulated cluster under faults; then a bug planted in the store, found, shrunk and explained
 	@.ci/demo $(SIM_DEFECTS) build/demo --seeds $(DEMO_SEEDS) --defect $(DEMO_DEFECT) --jobs $(JOBS)
 
 .PHONY: cluster

@@ -1,4 +1,4 @@
-"""What `make demo` shows. usage: demo_test.py SIM_WITH_DEFECTS"""
+"""What `make demo-store` shows. usage: demo_test.py SIM_WITH_DEFECTS"""
 
 import json
 import shlex

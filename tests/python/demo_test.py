@@ -8,8 +8,11 @@ import sys
 import tomllib
 from pathlib import Path
 
+import pytest
 import redis
+import synchrodb
 from synchrodb.__main__ import main
+from synchrodb.cli import demo_command
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -18,7 +21,9 @@ def test_the_wheels_command_finds_shrinks_and_explains_what_the_readme_shows(tmp
     scripts = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["scripts"]
     module, function = scripts["synchrodb"].split(":")
     script = tmp_path / "synchrodb"  # as pip writes it
-    script.write_text(f"import sys\nfrom {module} import {function}\nsys.exit({function}())\n")
+    # `make demo` does not build the module `_net`.
+    script.write_text("import sys\nsys.modules['synchrodb._net'] = None\n"
+                      f"from {module} import {function}\nsys.exit({function}())\n")
     done = subprocess.run([sys.executable, script, "demo", "--folder", "a demo"], cwd=tmp_path,
                           capture_output=True, text=True, timeout=300)
     assert (done.returncode, done.stderr) == (0, ""), done.stdout
@@ -54,3 +59,23 @@ def test_a_missing_library_is_named_with_its_remedy(monkeypatch, capsys):
                         lambda name: None if name == "redis" else find(name))
     assert main(["demo"]) == 2
     assert "pip install redis, or apt install python3-redis" in capsys.readouterr().err
+
+
+def test_the_readme_shows_the_demos_own_code():
+    shown = re.search(r"```py\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)[1]
+    assert shown in (ROOT / "bindings/python/synchrodb/examples/programs/shop.py").read_text()
+
+
+def test_make_demo_installs_its_libraries_and_builds_one_module():
+    steps = subprocess.check_output(["make", "--dry-run", "demo"], cwd=ROOT, text=True)
+    assert re.findall(r"--target (.*)", steps) == ["synchrodb_core"]
+    assert ".ci/setup build demo" in steps and "/usr/bin/python3 -B -m synchrodb demo" in steps
+    packages = re.findall(r"(?m)^demo python3-(\S+)", (ROOT / ".ci/packages").read_text())
+    assert tuple(packages) == demo_command._LIBRARIES
+
+
+def test_the_version_is_printed(capsys):
+    with pytest.raises(SystemExit) as ended:
+        main(["--version"])
+    assert ended.value.code == 0
+    assert capsys.readouterr().out == f"synchrodb {synchrodb.__version__}\n"

@@ -38,6 +38,7 @@ executed: replay only what you trust."""
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="python3 -m synchrodb", description="SynchroDB's testbed: runs tests, shows results.")
+    parser.add_argument("--version", action="version", version=f"synchrodb {_core.__version__}")
     commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
     demo_command.add_arguments(
         commands.add_parser("demo", help="see a bug found, shrunk and explained",
