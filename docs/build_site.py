@@ -162,7 +162,7 @@ def navigation(documents: list[str], reference: list[str]) -> list[Any]:
         "Python reference": reference,
         "Notebooks": section("notebooks", "notebooks/README.md"),
         "Experiments": section("experiments", "experiments/README.md"),
-        "Project": ["CONTRIBUTING.md", "SECURITY.md"],
+        "Project": ["CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"],
     }
     placed = {"README.md", *(page for section in sections.values() for page in section)}
     code = [{f"{posixpath.dirname(page)}/": page} for page in documents if page not in placed]

@@ -16,7 +16,7 @@ from support.wait import holds_for
 
 FIXTURES = Path(__file__).resolve().parents[1] / "data/server"
 VERSIONS = sorted(path.name for path in FIXTURES.iterdir() if path.is_dir())
-assert {"v1", "0.1.0", "0.2.0", "0.3.0"} <= set(VERSIONS)
+assert {"v1", "0.1.0", "0.2.0", "0.3.0", "0.4.0"} <= set(VERSIONS)
 
 
 def contents_of(version):

@@ -14,7 +14,7 @@ from support.released_cluster import answers, placement
 
 FIXTURES = Path(__file__).resolve().parents[1] / "data/server"
 VERSIONS = sorted(path.parent.name for path in FIXTURES.glob("*/cluster.json"))
-assert "0.3.0" in VERSIONS
+assert {"0.3.0", "0.4.0"} <= set(VERSIONS)
 ADMIN = ["AUTH", "admin", "admin-secret"]
 
 

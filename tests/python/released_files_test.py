@@ -1,6 +1,7 @@
 """Stores and plans of every released version (tests/data/store) open whole in this one."""
 
 import json
+import sys
 import tarfile
 from pathlib import Path
 
@@ -11,7 +12,7 @@ from synchrodb.report import report
 
 DATA = Path(__file__).resolve().parents[1] / "data/store"
 VERSIONS = sorted(path.name for path in DATA.iterdir() if path.is_dir())
-assert {"0.1.0", "0.2.0", "0.3.0"} <= set(VERSIONS)
+assert {"0.1.0", "0.2.0", "0.3.0", "0.4.0"} <= set(VERSIONS)
 
 
 @pytest.fixture(params=VERSIONS)
@@ -46,6 +47,17 @@ def test_what_was_recorded_before_there_were_groups_is_of_group_1(store):
     assert tables
     for table in tables:
         assert len(table.columns) == 8 and set(table["group"]) == {1}
+
+
+@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the pickle has Python 3.11's bytecode")
+@pytest.mark.parametrize("version", [DATA / "0.4.0"])
+def test_a_pickled_test_runs_again(store):
+    entry = next(entry for entry in store if entry.name == "scripted")
+    assert entry.carries_test and entry.needs[0].startswith("workload marks")
+    run = entry.replay()
+    assert run.verdict == "ok" and run.counts["ok"] > 100
+    assert {event["f"] for event in run.history} == {"mark"}
+    assert run.plan.faults == entry.load().plan.faults
 
 
 def test_every_entry_has_a_report(store):

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""The servers of the releases, built from git's history. SYNCHRODB_RELEASED may name a folder with
-that of the first.
+"""The servers of the releases, built from git's history. SYNCHRODB_RELEASED_<commit>, such as
+SYNCHRODB_RELEASED_2639cfdb, may name a folder with one that is built already; SYNCHRODB_RELEASED
+stands for that of the first.
 
 usage: released.py    builds them, says where they are and how long that took
 """
@@ -15,7 +16,10 @@ from pathlib import Path
 FIRST = "a381003"
 SECOND = "e963e3c1"
 THIRD = "d391a764"
-RELEASES = (FIRST, SECOND, THIRD)
+FOURTH = "2639cfdb"
+RELEASES = (FIRST, SECOND, THIRD, FOURTH)
+# These do not compile with a later GCC. The others need GCC 16, as this build does.
+OF_GCC_12 = (FIRST, SECOND, THIRD)
 ROOT = Path(__file__).resolve().parents[2]
 # Under the build folder, so that it goes with it.
 FOLDER = ROOT / "build/released"
@@ -53,7 +57,8 @@ def _hasten(release, lists):
     """Half the time of a build is the optimiser's, and this one need not be quick."""
     text = lists.read_text(encoding="utf-8")
     assert "-O2 -DNDEBUG" in text
-    flags = "-O0 -w -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/="
+    level = "-O0" if release in OF_GCC_12 else "-Og -DXXH_NO_INLINE_HINTS=1"  # as the preset `dev`
+    flags = level + " -w -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/="
     text = text.replace("-O2 -DNDEBUG", flags)
     if release == FIRST:
         text += """
@@ -66,20 +71,20 @@ set_source_files_properties(
 
 def released_server(release=FIRST):
     """Its path. Built once: a tenth of a second from then on."""
-    given = os.environ.get("SYNCHRODB_RELEASED")
-    if given and release == FIRST:
-        server = Path(given) / "synchrodb-server"
+    variables = [f"SYNCHRODB_RELEASED_{release}", *["SYNCHRODB_RELEASED"] * (release == FIRST)]
+    for variable in filter(os.environ.get, variables):
+        server = Path(os.environ[variable]) / "synchrodb-server"
         if not server.is_file():
-            raise RuntimeError(f"SYNCHRODB_RELEASED: there is no {server}")
+            raise RuntimeError(f"{variable}: there is no {server}")
         return str(server.resolve())
     source, build = FOLDER / release / "source", FOLDER / release / "build"
     server = build / "bin/synchrodb-server"
     if not server.is_file():
         _unpack(release, source)
         _hasten(release, source / "CMakeLists.txt")
-        # The releases were made with g++ 12, and do not compile with a later one.
+        compilers = ["-DCMAKE_C_COMPILER=gcc-12", "-DCMAKE_CXX_COMPILER=g++-12"]
         _run("cmake", "-S", source, "-B", build, "-G", "Ninja", "-DSYNCHRODB_TESTS=OFF",
-             "-DCMAKE_C_COMPILER=gcc-12", "-DCMAKE_CXX_COMPILER=g++-12", "-DSYNCHRODB_PYTHON=OFF",
+             *compilers * (release in OF_GCC_12), "-DSYNCHRODB_PYTHON=OFF",
              "-DCMAKE_UNITY_BUILD=ON" if release == FIRST else "-DSYNCHRODB_GRPC=OFF")
         # With relative paths, here and in __FILE__, ccache has the objects of another clone.
         _run("cmake", "--build", build, "--target", "synchrodb-server",

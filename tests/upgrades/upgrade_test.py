@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from released import FEATURE_LEVEL, SECOND, THIRD, VERSION, released_server
+from released import FEATURE_LEVEL, FOURTH, SECOND, THIRD, VERSION, released_server
 from support.cluster import LocalCluster, Node
 from support.fixtures import QUICK
 from support.load import Load
@@ -279,11 +279,13 @@ def test_flexible_quorums_refuse_the_third_release(binaries, tmp_path):
     third = released_server(THIRD)
     with VersionedCluster(1, binaries, {**QUICK, "election-quorum-surplus": 1}) as cluster:
         first = cluster.nodes[1]
+        cluster.wait(lambda: storage_formats(cluster) == {FORMAT}, "it is at its level")
         del cluster.options["election-quorum-surplus"]
         older = cluster.nodes[2] = Node(cluster, 2, ["--join", first.rpc])
         older.program = third
         cluster.launch(2)
-        cluster.wait(lambda: "its cluster uses 3" in older.log(), "the older node is told why")
+        cluster.wait(lambda: f"its cluster uses {FEATURE_LEVEL}" in older.log(),
+                     "the older node is told why")
         cluster.kill(2)
         cluster.forget(2)
 
@@ -303,13 +305,14 @@ def storage_formats(cluster):
 
 
 @pytest.mark.parametrize("nodes, options", [(3, {}), (4, {"groups": 3, "copies": 3})])
-def test_a_cluster_of_the_third_release_is_upgraded_with_its_users(binaries, seed, nodes, options):
-    third = released_server(THIRD)
+@pytest.mark.parametrize("release, its_format", [(THIRD, 3), (FOURTH, 4)], ids=["third", "fourth"])
+def test_a_cluster_is_upgraded_with_its_users(binaries, seed, release, its_format, nodes, options):
+    older = released_server(release)
     cluster = VersionedCluster(nodes, binaries, {**QUICK, **options})
-    cluster.begin_with(third)
+    cluster.begin_with(older)
     first, last = cluster.nodes[1], cluster.nodes[nodes]
     with cluster:
-        cluster.wait(lambda: storage_formats(cluster) == {3}, "the release is at its level")
+        cluster.wait(lambda: storage_formats(cluster) == {its_format}, "it is at its level")
         users = Users(cluster)
         with Load(cluster, seed, clients=1, login=Users.APP) as load:
             def step(node_id, program):
@@ -328,8 +331,8 @@ def test_a_cluster_of_the_third_release_is_upgraded_with_its_users(binaries, see
                     users.check()
             assert f"held back until upgraded: node {last.id}\n" in first.cli("cluster", "status")
             first.cli("cluster", "snapshot")
-            step(1, third)
-            assert storage_formats(cluster) == {3}
+            step(1, older)
+            assert storage_formats(cluster) == {its_format}
             for node_id in (last.id, 1):
                 step(node_id, binaries.server)
             cluster.wait(lambda: storage_formats(cluster) == {FORMAT}, "the level has risen")
@@ -338,6 +341,7 @@ def test_a_cluster_of_the_third_release_is_upgraded_with_its_users(binaries, see
             step(2, binaries.server)
         print(load.verify())
         cluster.terminate(last.id)
-        last.program = third
+        last.program = older
         said = last.offline("--loglevel", "info").stderr
-        assert f"format {FORMAT}, and this software knows 3: run synchrodb {VERSION}" in said
+        assert (f"format {FORMAT}, and this software knows {its_format}: "
+                f"run synchrodb {VERSION}") in said

@@ -61,6 +61,11 @@ class Versions(unittest.TestCase):
             sample = ROOT / "tests/data" / kind / row.version / "contents.json"
             self.assertTrue(sample.is_file(), sample)
 
+    def test_every_version_has_its_section_in_the_changelog(self):
+        page = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
+        self.assertEqual(re.findall(r"^## (\S+)", page, re.MULTILINE),
+                         [row.version for row in reversed(table())])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -2,7 +2,7 @@
 """Adds a cluster with users and limited copies to the fixtures that record.py has written. Run it
 once, with the release's own programs:
 
-    tests/data/server/record_cluster.py 0.3.0 --server … --cli …
+    tests/data/server/record_cluster.py 0.4.0 --server … --cli …
 
     cluster.tar.gz  the folders of four killed nodes, each with snapshots and a log after them
     cluster-backup  of that cluster, taken with the snapshots
@@ -56,6 +56,10 @@ def writes(key):
         ["XGROUP", "CREATE", f"{key}stream", "readers", 0],
         ["XREADGROUP", "GROUP", "readers", "one", "COUNT", 1, "STREAMS", f"{key}stream", ">"],
         ["EVAL", SCRIPT, 1, f"{key}string"],
+        ["HPEXPIREAT", f"{key}hash", FAR_AWAY, "FIELDS", 1, "other"],
+        ["HPEXPIREAT", f"{key}map", FAR_AWAY + 1, "FIELDS", 2, 77, 78],
+        ["HPERSIST", f"{key}map", "FIELDS", 1, 78], ["HPEXPIREAT", f"{key}map", 1, "FIELDS", 1, 79],
+        ["EVAL", "return server.call('SET', KEYS[1], 'by server.call')", 1, f"{key}scripted"],
         ["SELECT", 5], ["SET", f"{key}string", "of database 5"], ["SELECT", 0]]
 
 
@@ -72,13 +76,20 @@ def reads(key):
         ["GEOHASH", f"{key}places", "Palermo"],
         ["XRANGE", f"{key}stream", "-", "+"], ["XPENDING", f"{key}stream", "readers"],
         ["EVALSHA", hashlib.sha1(SCRIPT.encode()).hexdigest(), 1, f"{key}string"],
-        ["FCALL", "echo", 1, key],
+        ["FCALL", "echo", 1, key], ["GET", f"{key}scripted"],
+        ["HPEXPIRETIME", f"{key}hash", "FIELDS", 2, "field", "other"],
+        ["HPEXPIRETIME", f"{key}map", "FIELDS", 3, 77, 78, 79],
         ["SELECT", 5], ["GET", f"{key}string"], ["SELECT", 0]]
+
+
+def pipelined_keys(stage):
+    return [f"{stage}:{tag}pipelined:{n}" for n in range(20) for tag in TAGS]
 
 
 def questions(*stages):
     """Each list is for a connection of its own, which begins as the default user."""
     data = [words for stage in stages for tag in TAGS for words in reads(f"{stage}:{tag}")]
+    data += [["MGET", *pipelined_keys(stage)] for stage in stages]
     attempts = [["GET", "first:{a}string"], ["GET", "second:{b}string"],
                 ["HGET", "first:{c}hash", "field"], ["PUBLISH", "news:1", "x"],
                 ["PUBLISH", "other", "x"], ["SET", "jobs:1", "x", "XX"], ["SET", "k", "x", "XX"]]
@@ -95,6 +106,8 @@ def write(client, stage):
     for tag in TAGS:
         for words in writes(f"{stage}:{tag}"):
             client.call(*words)
+    # A pipeline over all groups is committed in stages.
+    client.pipeline([("SET", key, n) for n, key in enumerate(pipelined_keys(stage))])
 
 
 def record(node, *stages):
@@ -123,6 +136,9 @@ def main():
         client = node.client()
         client.call("AUTH", "admin", "admin-secret")
         client.call("FUNCTION", "LOAD", LIBRARY)
+        subscriber = cluster.nodes[2].client()  # the replicated state counts it
+        subscriber.call("AUTH", "admin", "admin-secret")
+        subscriber.call("SUBSCRIBE", "of-the-recording")
         write(client, "first")
         cluster.drain(4)
         for each in cluster.nodes.values():

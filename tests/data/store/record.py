@@ -5,8 +5,8 @@
 
 A version's files are never written again: they stand for the stores that users have.
 
-    store.tar.gz    a simulated run with its trace, a run of a Python workload, a run on real
-                    servers, a campaign with failures
+    store.tar.gz    a simulated run with its trace, a run of a Python workload (from 0.4.0 on with
+                    its pickled test), a run on real servers, a campaign with failures
     plans.json      the plans of a few seeds, each with other faults, as a list; from 0.3.0 on, the
                     last one limits the copies
     contents.json   what each of them says
