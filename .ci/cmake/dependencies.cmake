@@ -70,7 +70,7 @@ synchrodb_shared_in_module(synchrodb_flat_hash_map absl::flat_hash_map
 
 find_package(nlohmann_json 3.11 REQUIRED)
 find_package(CLI11 REQUIRED)
-find_package(fmt REQUIRED)  # under spdlog, which is compiled into one file of ours
+find_package(fmt REQUIRED)
 
 # Line editing for the command line; libedit's package names only its shared library.
 find_library(LIBEDIT libedit.a REQUIRED)

@@ -6,6 +6,7 @@ have the command line and what works on a folder offline.
         cluster.wait_until_serving()
 """
 
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -67,9 +68,11 @@ class Node(Monitored, server.Node):
                 *map(str, words)]
 
     def cli(self, *words, timeout=60, check=True):
-        """synchrodb-cli, talking to this node; what it wrote."""
+        """synchrodb-cli, talking to this node; what it wrote. It administers with the secret."""
+        secret = {"SYNCHRODB_PASSWORD": self._options["cluster-secret"]}
+        environment = {**os.environ, **secret} if words[:1] == ("cluster",) else None
         done = subprocess.run(self.cli_command(*words), capture_output=True, text=True,
-                              timeout=timeout, check=False)
+                              env=environment, timeout=timeout, check=False)
         if check and done.returncode != 0:
             raise ClusterError(f"synchrodb-cli {' '.join(map(str, words))} (node {self.id}): "
                                f"{done.stdout}{done.stderr}")

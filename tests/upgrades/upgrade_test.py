@@ -16,9 +16,16 @@ from support.shards import slot_counts
 
 WRITES = 60  # between two steps
 FORMAT = FEATURE_LEVEL + 1
+# A cluster with users needs a secret from this release on.
+ROLLOUT = {"cluster-secret": "of-the-nodes", "cluster-secret-rollout": True}
 
 
 class VersionedCluster(LocalCluster):
+    """It has no secret, as a released cluster with default options."""
+
+    def __init__(self, nodes, binaries, options):
+        super().__init__(nodes, binaries, {**options, "cluster-secret": ""})
+
     def change_version(self, node_id, program):
         self.terminate(node_id)
         self.nodes[node_id].program = program
@@ -316,12 +323,20 @@ def test_a_cluster_is_upgraded_with_its_users(binaries, seed, release, its_forma
         users = Users(cluster)
         with Load(cluster, seed, clients=1, login=Users.APP) as load:
             def step(node_id, program):
-                cluster.change_version(node_id, program)
+                cluster.terminate(node_id)
+                node = cluster.nodes[node_id]
+                node.program, node.own_options = program, {} if program == older else ROLLOUT
+                cluster.restart(node_id)
                 load.run_for(WRITES)
                 users.replace_reader(cluster.nodes[node_id])
                 users.check()
 
             load.run_for(WRITES)
+            cluster.terminate(1)
+            first.program = None
+            assert "cluster-secret-rollout yes" in first.offline("--loglevel", "info").stderr
+            first.program = older
+            cluster.restart(1)
             for node_id in range(1, nodes):
                 step(node_id, binaries.server)
             for leader in (last, first):  # each version orders the changes of both
@@ -338,10 +353,15 @@ def test_a_cluster_is_upgraded_with_its_users(binaries, seed, release, its_forma
             cluster.wait(lambda: storage_formats(cluster) == {FORMAT}, "the level has risen")
             cluster.wait(lambda: "held back" not in first.cli("cluster", "status"),
                          "nothing is held back")
-            step(2, binaries.server)
+            cluster.wait(lambda: all("all members have the cluster-secret" in node.log()
+                                     for node in cluster.running()), "the rollout has ended")
+            cluster.nodes[2].own_options = {"cluster-secret": ROLLOUT["cluster-secret"]}
+            cluster.change_version(2, binaries.server)
+            load.run_for(WRITES)
+            users.check()
         print(load.verify())
         cluster.terminate(last.id)
-        last.program = older
+        last.program, last.own_options = older, {}
         said = last.offline("--loglevel", "info").stderr
         assert (f"format {FORMAT}, and this software knows {its_format}: "
                 f"run synchrodb {VERSION}") in said
