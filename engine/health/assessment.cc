@@ -25,17 +25,17 @@ std::string without_control_characters(std::string text) {
   return text;
 }
 
-// A command in backquotes stays on one line if it fits one, so that it can be copied.
-std::size_t end_of_word(std::string_view text, std::size_t room) {
+// A command in backquotes is never broken, so that it can be copied.
+std::size_t end_of_word(std::string_view text) {
   const std::size_t closing = text.starts_with('`') ? text.find('`', 1) : std::string_view::npos;
-  return std::min(text.find(' ', closing < room - 1 ? closing : 0), text.size());
+  return std::min(text.find(' ', closing != std::string_view::npos ? closing : 0), text.size());
 }
 
 void append_paragraph(std::string_view lead, const std::string& paragraph, std::string& out) {
   const std::string clean = without_control_characters(paragraph);
   std::string line(lead);
   for (std::string_view rest = clean; !rest.empty();) {
-    const std::string_view word = rest.substr(0, end_of_word(rest, kColumns - lead.size()));
+    const std::string_view word = rest.substr(0, end_of_word(rest));
     rest.remove_prefix(std::min(word.size() + 1, rest.size()));
     if (line.size() > lead.size() && line.size() + 1 + word.size() > kColumns) {
       out += line + "\n";

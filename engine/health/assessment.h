@@ -8,7 +8,7 @@
 namespace synchrodb {
 
 // All cases of one kind of problem. Its sentences name only the first few nodes and groups, so
-// their length does not grow with the cluster.
+// their length does not grow with the cluster. A command, in backquotes, is always complete.
 struct Finding {
   std::string kind;  // a stable name, for programs
   std::string text;
@@ -27,7 +27,7 @@ struct Assessment {
 };
 
 // For a terminal of 24 lines and 80 columns. Of the problems that do not fit, it names only the
-// kinds. Control characters are replaced.
+// kinds. Only a command may be wider. Control characters are replaced.
 std::string to_text(const Assessment& assessment);
 
 }  // namespace synchrodb

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "engine/health/evidence.h"
+#include "engine/health/remedies.h"
+#include "engine/health/setup_checks.h"
 
 namespace synchrodb {
 namespace {
@@ -42,7 +44,7 @@ MaybeFinding check_membership(const HealthEvidence& all) {
   if (all.survey.nodes.contains(all.survey.self)) return std::nullopt;
   const Ids self{all.survey.self.value};
   return about_nodes(self, "the asked " + named("node", self) + " is not a member of the cluster",
-                     "ask a member, or make this node one with `cluster add`");
+                     advice_for_stranger(all));
 }
 
 MaybeFinding check_reach(const HealthEvidence& all) {
@@ -57,15 +59,6 @@ MaybeFinding check_reach(const HealthEvidence& all) {
                      "ask another node before you act on the rest");
 }
 
-std::string recovery_of(const HealthEvidence& all, const GroupHealth& group) {
-  if (group.id == kMetaGroup) return "see `synchrodb-server recover --help`";
-  std::string stopped;
-  for (const std::uint64_t node : all.absent_voters({group.id.value}))
-    stopped += (stopped.empty() ? "" : ",") + std::to_string(node);
-  return "`cluster recover-group " + std::to_string(group.id.value) + " --stopped " +
-         shortened(stopped, 60) + " --dry-run`";
-}
-
 MaybeFinding check_lost_groups(const HealthEvidence& all) {
   const Ids ids =
       all.groups_where([](const GroupHealth& group) { return group.state == GroupState::kLost; });
@@ -75,11 +68,7 @@ MaybeFinding check_lost_groups(const HealthEvidence& all) {
   return Finding{"",
                  named("group", ids, "has", "have") + " too few voters running" +
                      (stops.empty() ? "" : ": " + stops),
-                 "start " + named("node", absent) +
-                     ". If that is impossible, accept lost writes: " +
-                     recovery_of(all, all.group(ids.front())) +
-                     (ids.size() > 1 && ids.front() != kMetaGroup.value ? " and so on" : ""),
-                 absent, ids};
+                 advice_for_lost_groups(all, ids), absent, ids};
 }
 
 MaybeFinding check_stalled_groups(const HealthEvidence& all) {
@@ -114,10 +103,7 @@ MaybeFinding check_silent_nodes(const HealthEvidence& all) {
       named("node", ids) + whole_zone(all, ids) + (one ? " does" : " do") + " not answer";
   if (dead) text += one ? ", and counts as dead" : ", and count as dead";
   std::string advice = std::string(one ? "start it" : "start them") + ", or check the network";
-  // A group that does not serve may need the very copy that a removal gives up.
-  if (all.report.unavailable_groups == 0)
-    advice += ". If gone for good: `cluster remove " + std::to_string(ids.front()) + "`";
-  return about_nodes(ids, text, advice);
+  return about_nodes(ids, text, advice + advice_to_remove(all, ids.front(), "If gone for good"));
 }
 
 MaybeFinding check_kept_out_nodes(const HealthEvidence& all) {
@@ -126,8 +112,8 @@ MaybeFinding check_kept_out_nodes(const HealthEvidence& all) {
   return about_nodes(ids,
                      named("node", ids, "takes", "take") + " no part" +
                          with_reason(ids, all.condition(ids.front()).not_ready),
-                     "restart with the right data folder. If it is lost, `cluster remove " +
-                         std::to_string(ids.front()) + "`, and add a node with a new id");
+                     "mend that, and restart the node" +
+                         advice_to_remove(all, ids.front(), "If its data folder is lost"));
 }
 
 MaybeFinding check_copies(const HealthEvidence& all) {
@@ -244,12 +230,14 @@ MaybeFinding check_moves(const HealthEvidence& all) {
     std::ranges::sort(groups);
     groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
   }
+  std::string advice = "mend the other problems, and see the leaders' logs";
+  if (all.survey.slots_to_move > 0 && all.group(kMetaGroup.value).state == GroupState::kServing)
+    advice += ". `cluster cancel-moves` drops the queued moves of slots";
   return Finding{"",
                  "moves" + (groups.empty() ? "" : " of " + named("group", groups)) +
                      " have not got on for " +
                      std::to_string(all.report.moves_idle.ns / seconds(1).ns) + " s",
-                 "mend the other problems, and see the leaders' logs. `cluster cancel-moves` drops "
-                 "the queued moves of slots",
+                 advice,
                  {},
                  groups};
 }
@@ -259,9 +247,7 @@ MaybeFinding check_options(const HealthEvidence& all) {
       [](const Survey::Node& node) { return !node.condition.ignored_options.empty(); });
   if (ids.empty()) return std::nullopt;
   return about_nodes(ids, shortened(all.condition(ids.front()).ignored_options, 300),
-                     "mend the cause, then use `cluster split` and `cluster copies`. Or drop the "
-                     "options at " +
-                         named("node", ids));
+                     advice_for_ignored_options(all, ids));
 }
 
 MaybeFinding check_releases(const HealthEvidence& all) {
@@ -279,13 +265,24 @@ struct Check {
 };
 
 constexpr std::array kChecks{
-    Check{"not-a-member", check_membership},   Check{"cut-off", check_reach},
-    Check{"lost-groups", check_lost_groups},   Check{"stalled-groups", check_stalled_groups},
-    Check{"silent-nodes", check_silent_nodes}, Check{"kept-out-nodes", check_kept_out_nodes},
-    Check{"missing-copies", check_copies},     Check{"unready-nodes", check_readiness},
-    Check{"broken-links", check_links},        Check{"full-nodes", check_memory},
-    Check{"placement", check_placement},       Check{"stuck-moves", check_moves},
-    Check{"ignored-options", check_options},   Check{"older-nodes", check_releases},
+    Check{"not-a-member", check_membership},
+    Check{"cut-off", check_reach},
+    Check{"lost-groups", check_lost_groups},
+    Check{"stalled-groups", check_stalled_groups},
+    Check{"silent-nodes", check_silent_nodes},
+    Check{"kept-out-nodes", check_kept_out_nodes},
+    Check{"missing-copies", check_copies},
+    Check{"unready-nodes", check_readiness},
+    Check{"broken-links", check_links},
+    Check{"full-nodes", check_memory},
+    Check{"too-many-clients", check_client_limits},
+    Check{"placement", check_placement},
+    Check{"stuck-moves", check_moves},
+    Check{"shared-zones", check_shared_zones},
+    Check{"wrong-clocks", check_clock_offsets},
+    Check{"differing-options", check_differing_options},
+    Check{"ignored-options", check_options},
+    Check{"older-nodes", check_releases},
 };
 
 // ---- The whole.
@@ -338,6 +335,14 @@ std::vector<std::string> notes_on(const HealthEvidence& all) {
   if (!moving.empty()) notes.push_back(moving + " still to move");
   const Ids draining = all.nodes_where([](const Survey::Node& node) { return node.draining; });
   if (!draining.empty()) notes.push_back(named("node", draining, "is", "are") + " draining");
+  const Ids claimed =
+      all.nodes_where([](const Survey::Node& node) { return !node.impostor.empty(); });
+  if (!claimed.empty()) {
+    notes.push_back("another process with the id of " + named("node", claimed) + " is kept out" +
+                    with_reason(claimed, all.survey.nodes.at(NodeId{claimed.front()}).impostor));
+  }
+  if (const std::string zone = only_zone(all); !zone.empty() && all.survey.nodes.size() > 1)
+    notes.push_back("all copies are in zone " + shortened(zone, 40));
   return notes;
 }
 
@@ -362,6 +367,12 @@ HealthReport judge_health(const Survey& survey) {
   assessment.notes = notes_on(all);
   if (!survey.nodes.contains(survey.self))
     assessment = {"unknown", "only a member can judge its cluster", assessment.problems};
+  // A node that is kept out takes all others for silent, and would advise a needless recovery.
+  if (std::ranges::contains(all.nodes_with(Survey::Contact::kKeptOut), survey.self.value)) {
+    std::erase_if(assessment.problems,
+                  [](const Finding& one) { return one.kind != "kept-out-nodes"; });
+    assessment = {"unknown", "this node is kept out: ask another", assessment.problems};
+  }
   return report;
 }
 

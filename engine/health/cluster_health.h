@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -15,8 +16,13 @@ namespace synchrodb {
 
 // A move that has not got on for so long is stuck.
 inline constexpr Duration kStuckMove = seconds(60);
-// A node that can evict nothing is nearly full from this share of its `maxmemory` on.
+// A node is nearly full from this share of its `maxclients` on, or of its `maxmemory` if it can
+// evict nothing.
 inline constexpr std::uint64_t kNearlyFullPercent = 90;
+// Two clocks disagree if they are further apart than this.
+inline constexpr Duration kWrongClock = seconds(1);
+// Of this option, nodes report only a fingerprint.
+inline constexpr std::string_view kPasswordOption = "requirepass";
 
 struct HealthReport {
   // The verdict is "healthy", "degraded" (every group serves) or "unavailable" (some group does
@@ -39,8 +45,14 @@ HealthReport judge_health(const Survey& survey);
 // Every Finding::kind that judge_health() can give, the gravest first.
 std::vector<std::string_view> kinds_of_problems();
 
-// Whether every group in which `node` votes goes on serving without it: "safe" or "unsafe". Only
-// voters that are known to keep up count.
-Assessment judge_stop(const Survey& survey, const HealthReport& report, NodeId node);
+// The nodes that an operator wants to stop together.
+struct StopRequest {
+  std::vector<NodeId> nodes = {};
+  std::string zone = {};  // all of its members as well; empty: none
+};
+
+// Whether every group goes on serving without these nodes: "safe" or "unsafe". Only voters that are
+// known to keep up count. "unknown": the request names a node or a zone that the cluster lacks.
+Assessment judge_stop(const Survey& survey, const HealthReport& report, const StopRequest& request);
 
 }  // namespace synchrodb

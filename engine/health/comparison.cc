@@ -41,6 +41,40 @@ class Suspects {
   std::set<std::uint64_t> groups_;
 };
 
+// Reports the damaged files, and returns the number of nodes whose files were checked.
+std::size_t report_files(const Comparison& first_group, Assessment& out) {
+  constexpr std::size_t kShown = 3;
+  std::size_t checked = 0;
+  std::size_t damaged = 0;
+  std::string named_files;
+  phrases::Ids nodes;
+  phrases::Ids older;
+  for (const Comparison::Copy& copy : first_group.copies) {
+    checked += copy.files_checked ? 1 : 0;
+    if (!copy.files_checked && copy.unchecked.empty()) older.push_back(copy.node);
+    if (!copy.damaged_files.empty()) nodes.push_back(copy.node);
+    for (const Comparison::DamagedFile& file : copy.damaged_files) {
+      if (damaged++ >= kShown) continue;
+      named_files += (damaged > 1 ? "; " : "") + phrases::shortened(file.name, 64) + " on node " +
+                     std::to_string(copy.node) + " " + phrases::shortened(file.what, 80);
+    }
+  }
+  if (damaged > kShown) named_files += "; --json names the others";
+  if (damaged > 0) {
+    out.problems.push_back(
+        {"damaged-files", phrases::counted(damaged, "damaged file") + ": " + named_files,
+         "have the disk checked. With other copies, restart one such node at a time, which mends "
+         "its log, snapshots and votes; replace it if the finding stays. Without, export the data "
+         "before the node stops",
+         nodes});
+  }
+  if (!older.empty()) {
+    out.notes.push_back("the files of " + phrases::named("node", older) +
+                        " were not checked: that takes release 0.5 there and at the asked node");
+  }
+  return checked;
+}
+
 }  // namespace
 
 std::vector<std::uint64_t> Comparison::differing() const {
@@ -83,7 +117,7 @@ Assessment judge_comparisons(const std::vector<Comparison>& comparisons) {
   }
   Assessment out;
   outvoted.report("different", "with another state than most",
-                  "stop the node, and keep its folder for a bug report. Then `cluster remove` it, "
+                  "stop the node, and keep its folder for a bug report. Then remove it, "
                   "and add a node with a new id",
                   out);
   disputed.report("disputed", "in disagreement, without a majority",
@@ -94,10 +128,17 @@ Assessment judge_comparisons(const std::vector<Comparison>& comparisons) {
                  "stop the node, and have its memory checked. A restart loads the keys from disk",
                  out);
   const bool differs = !out.ok();
+  const auto first_group = std::ranges::find(comparisons, 1U, &Comparison::group);
+  const std::size_t disks = first_group != comparisons.end() ? report_files(*first_group, out) : 0;
+  const bool has_damage = !out.ok();
   unchecked.report("unchecked", "not compared", "see `cluster health`, then verify again", out);
-  out.verdict = differs ? "different" : out.ok() ? "identical" : "incomplete";
+  out.verdict = differs      ? "different"
+                : has_damage ? "damaged"
+                : out.ok()   ? "identical"
+                             : "incomplete";
   out.summary = phrases::counted(checked, "replica") + " of " +
-                phrases::counted(comparisons.size(), "group") + " checked";
+                phrases::counted(comparisons.size(), "group") + " and the files of " +
+                phrases::counted(disks, "node") + " checked";
   return out;
 }
 

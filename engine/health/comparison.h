@@ -12,11 +12,18 @@ namespace synchrodb {
 
 // The replicas of one group, at one index of its log.
 struct Comparison {
+  struct DamagedFile {
+    std::string name;
+    std::string what;  // follows the name in a sentence: "is missing"
+  };
   struct Copy {
     std::uint64_t node = 0;
     std::optional<std::uint64_t> digest = {};  // of its state at the index
     bool damaged = false;                      // its keys do not hash to its own digest
     std::string unchecked = {};  // why its digest or its keys were not seen; empty: both were
+    // A node's files serve all of its groups, and are checked together with its replica of group 1.
+    bool files_checked = false;
+    std::vector<DamagedFile> damaged_files = {};
   };
 
   std::uint64_t group = 0;
@@ -28,7 +35,7 @@ struct Comparison {
   std::vector<std::uint64_t> differing() const;
 };
 
-// The verdict is "identical", "different" or "incomplete".
+// The verdict is "identical", "different", "damaged" (only files are) or "incomplete".
 Assessment judge_comparisons(const std::vector<Comparison>& comparisons);
 
 }  // namespace synchrodb

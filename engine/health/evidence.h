@@ -36,12 +36,13 @@ struct HealthEvidence {
     return survey.nodes.at(NodeId{node}).condition;
   }
   const GroupHealth& group(std::uint64_t id) const { return report.groups[id - 1]; }
-  // The voters of these groups that do not work.
+  // The voters of these groups that do not work, and may yet return.
   phrases::Ids absent_voters(const phrases::Ids& groups) const {
     std::set<std::uint64_t> absent;
     for (const std::uint64_t id : groups) {
       for (const NodeId node : group(id).members.members()) {
-        if (group(id).members.is_voter(node) && !contains(group(id).working, node))
+        if (group(id).members.is_voter(node) && !contains(group(id).working, node) &&
+            !contains(survey.expelled, node))
           absent.insert(node.value);
       }
     }

@@ -105,6 +105,7 @@ class GroupJudge {
     group_.slots = is_fresh && told->leads ? told->slots : local.slots;
     group_.keys = is_fresh ? told->keys : 0;
     group_.bytes = is_fresh ? told->bytes : 0;
+    group_.has_copy = (told != nullptr && told->last) || testimony_.latest.leader;
     group_.needed =
         group_.id == kMetaGroup || group_.slots > 0 || local.slots > 0 || local.awaits_slots;
   }
@@ -135,7 +136,9 @@ class GroupJudge {
     const auto is_there = [&](NodeId id) { return runs(id) || id == group_.leader; };
     const auto can_write = [&](NodeId id) { return is_there(id) && !node(id).condition.impaired; };
     if (group_.leader && can_commit(group_.members, voters_where(can_write))) return;
-    const bool lost = !suffice_for(group_.members, voters_where(is_there));
+    // Once all of a group's nodes are shut out, the placement names others, which have nothing.
+    const bool orphaned = !group_.has_copy && group_.slots > 0 && !survey_.expelled.empty();
+    const bool lost = orphaned || !suffice_for(group_.members, voters_where(is_there));
     group_.state = lost ? GroupHealth::State::kLost : GroupHealth::State::kStalled;
     group_.in_transition = !lost;
   }

@@ -30,6 +30,8 @@ struct GroupHealth {
   std::uint64_t bytes = 0;
   // False: it is not group 1, has no slots and awaits none. Nothing depends on it.
   bool needed = true;
+  // False: no node that answers has a replica of it.
+  bool has_copy = true;
   // False: the next leader may have other members.
   bool members_committed = true;
   // What is amiss may be no more than a change of leader or members that is under way.

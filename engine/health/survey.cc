@@ -39,6 +39,33 @@ NodeCondition::Group read_group_condition(ByteReader& in) {
           in.varint() != 0};
 }
 
+void put_service(const NodeCondition::Service& service, std::string& out) {
+  put_varint(service.options.size(), out);
+  for (const auto& [name, value] : service.options) {
+    put_string(name, out);
+    put_string(value, out);
+  }
+  put_varint(service.clients, out);
+  put_varint(service.max_clients, out);
+  put_signed(service.time.ns, out);
+  put_varint(service.wanted_groups, out);
+  put_varint(service.wanted_copies, out);
+}
+
+NodeCondition::Service read_service(ByteReader& in) {
+  NodeCondition::Service service;
+  for (std::size_t left = in.count(); left > 0 && in.ok(); --left) {
+    const std::string name(in.string());
+    service.options[name] = in.string();
+  }
+  service.clients = in.varint();
+  service.max_clients = in.varint();
+  service.time = WallTime{in.signed_varint()};
+  service.wanted_groups = in.varint();
+  service.wanted_copies = in.varint();
+  return service;
+}
+
 }  // namespace
 
 std::string NodeCondition::encode() const {
@@ -65,6 +92,7 @@ std::string NodeCondition::encode() const {
     put_varint(id.value, out);
     put_group_condition(group, out);
   }
+  if (service) put_service(*service, out);
   return out;
 }
 
@@ -90,6 +118,7 @@ std::optional<NodeCondition> NodeCondition::decode(std::string_view bytes) {
     const GroupId id = read_group(in);
     node.groups[id] = read_group_condition(in);
   }
+  if (!in.at_end()) node.service = read_service(in);
   if (!in.ok()) return std::nullopt;
   return node;
 }

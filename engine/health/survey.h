@@ -33,6 +33,18 @@ struct NodeCondition {
     bool committed = true;  // `members` are, as far as it knows
     bool operator==(const Group&) const = default;
   };
+  // What nodes report from release 0.5 on.
+  struct Service {
+    // The options that decide what clients get, by name. A password is only a fingerprint here.
+    std::map<std::string, std::string> options = {};
+    std::uint64_t clients = 0;
+    std::uint64_t max_clients = 0;
+    WallTime time = {};
+    // The node's options `groups` and `copies`; 0 copies stands for "all".
+    std::uint64_t wanted_groups = 1;
+    std::uint64_t wanted_copies = 0;
+    bool operator==(const Service&) const = default;
+  };
 
   NodeLabels labels = {};
   std::string version = {};
@@ -48,6 +60,7 @@ struct NodeCondition {
   std::vector<NodeId> disconnected = {};  // the members that it cannot reach directly
   std::map<GroupId, Following> following = {};
   std::map<GroupId, Group> groups = {};
+  std::optional<Service> service = {};
 
   std::string encode() const;
   // Hostile input is safe.
@@ -62,6 +75,12 @@ struct Survey {
     kOlder,    // it runs a release that cannot describe itself
     kAnswers,
   };
+  // By how much a node's wall clock is ahead of the asking node's. The answer's travel time leaves
+  // a range.
+  struct ClockOffset {
+    Duration least;
+    Duration most;
+  };
   struct Node {
     Contact contact = Contact::kSilent;
     NodeCondition condition = {};  // without an answer, at most the labels
@@ -69,6 +88,9 @@ struct Survey {
     std::string unwell = {};  // what the asking node has seen of it, such as a crash loop
     bool dead = false;        // as in the placement
     bool draining = false;
+    std::optional<ClockOffset> clock = {};
+    std::string irremovable = {};  // why `cluster remove` would be refused; empty: no known reason
+    std::string impostor = {};     // why another process with its id is refused; empty: none is
   };
   // A group as the asking node knows it. The word of the group's own replicas comes first.
   struct Group {
@@ -85,7 +107,9 @@ struct Survey {
   std::uint32_t copies = 0;           // as in the placement
   std::optional<Move> move = {};
   std::uint32_t slots_to_move = 0;
-  std::string obstacle = {};  // what keeps replicas from their places; empty: nothing
+  std::string obstacle = {};          // what keeps replicas from their places; empty: nothing
+  std::vector<NodeId> expelled = {};  // shut out for good by the recovery of a group
+  std::string own_rpc = {};           // where members can add the asking node; empty: they cannot
 };
 
 }  // namespace synchrodb

@@ -111,10 +111,12 @@ void Server::open_links() {
   links_->on_learned = [this] { addresses_changed_.set(); };
   links_->on_greeted = [this](const Hello& hello, const std::string& why) {
     guard_->greeted(hello, why);
+    monitor_->on_greeted(hello, why);
   };
   links_->on_accepted = [this](NodeId node) { guard_->accepted(node); };
   links_->on_refused = [this](NodeId node, const std::string& why) {
     guard_->refused(node, why);
+    monitor_->on_failed_dial(node, why);
     if (says_expelled(why, membership_.identity.node)) guard_->object(node, why);
     env_.host.log(link_failures_.level(node, why, env_.host.now()), "peer", "no connection",
                   {{"node", node.value}, {"why", why}});
@@ -237,7 +239,7 @@ void Server::make_parts(SettingsSync::Adoptions adoptions) {
                                        make_redirect(*parts_), membership_.identity.node);
   health_ = std::make_unique<Health>(*parts_);
   parts_->health = health_.get();
-  monitor_ = std::make_unique<ClusterMonitor>(*parts_);
+  monitor_ = std::make_unique<ClusterMonitor>(*parts_, env_.folder);
   parts_->monitor = monitor_.get();
   parts_->commands = commands_.get();
   parts_->resp = resp_.get();

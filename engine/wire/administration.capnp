@@ -69,10 +69,12 @@ interface Administration {
 
   # The verdict is healthy, degraded or unavailable; at a node that is no member, unknown.
   health @17 () -> (assessment :Assessment);
-  # Whether the groups go on serving if `node` stops now: safe, unsafe or unknown.
-  canStop @18 (node :UInt64) -> (assessment :Assessment);
+  # Whether the groups go on serving if `node`, `nodes` and the members of `zone` all stop now: safe,
+  # unsafe or unknown. Releases before 0.5 read only `node`: leave it 0 when you give the others, and
+  # they answer unknown.
+  canStop @18 (node :UInt64, nodes :List(UInt64), zone :Text) -> (assessment :Assessment);
   # Compares the replicas of a group at one index of its log. Takes as long as they need to read all
-  # their keys.
+  # their keys. With group 1, each member also reads all its files.
   verify @19 (group :UInt64) -> (comparison :Comparison);
   # Removes the `stopped` nodes for good, and founds a group that has lost its majority again: from
   # the most up-to-date copy, or `empty`. Refused for group 1, while a stopped node answers or another
@@ -112,6 +114,13 @@ struct ComparedCopy {
   digest @2 :UInt64;  # of its state at the index
   damaged @3 :Bool;  # its keys do not hash to its own digest
   unchecked @4 :Text;  # why its digest or its keys were not seen; empty: both were
+  filesChecked @5 :Bool;  # all of the node's; only in group 1
+  damagedFiles @6 :List(DamagedFile);
+}
+
+struct DamagedFile {
+  name @0 :Text;  # in the data folder
+  what @1 :Text;  # follows the name in a sentence: "is missing"
 }
 
 struct GroupRecovery {

@@ -248,9 +248,13 @@ kj::Promise<void> AdministrationService::health(HealthContext context) {
 }
 
 kj::Promise<void> AdministrationService::canStop(CanStopContext context) {
-  return in_fiber([this, node = NodeId{context.getParams().getNode()}, context]() mutable {
+  const auto params = context.getParams();
+  StopRequest request{.zone = params.getZone().cStr()};
+  if (params.getNode() != 0) request.nodes.push_back(NodeId{params.getNode()});
+  for (const std::uint64_t node : params.getNodes()) request.nodes.push_back(NodeId{node});
+  return in_fiber([this, request, context]() mutable {
     const Examination found = granted(parts_.monitor->examine());
-    fill_assessment(judge_stop(found.survey, found.report, node),
+    fill_assessment(judge_stop(found.survey, found.report, request),
                     context.getResults().initAssessment());
   });
 }

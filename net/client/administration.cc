@@ -283,9 +283,12 @@ kj::Promise<Assessment> Client::health() {
       [](auto&& response) { return read_assessment(response.getAssessment()); });
 }
 
-kj::Promise<Assessment> Client::can_stop(std::uint64_t node) {
+kj::Promise<Assessment> Client::can_stop(const std::vector<std::uint64_t>& nodes,
+                                         const std::string& zone) {
   auto request = node_.canStopRequest();
-  request.setNode(node);
+  if (nodes.size() == 1 && zone.empty()) request.setNode(nodes.front());
+  request.setNodes(kj::arrayPtr(nodes.data(), nodes.size()));
+  request.setZone(zone);
   return request.send().then(
       [](auto&& response) { return read_assessment(response.getAssessment()); });
 }

@@ -216,7 +216,8 @@ class Client {
   kj::Promise<void> cancel_moves();
   kj::Promise<PlacementChange> place(const PlacementWish& wish);  // what will move
   kj::Promise<Assessment> health();
-  kj::Promise<Assessment> can_stop(std::uint64_t node);
+  kj::Promise<Assessment> can_stop(const std::vector<std::uint64_t>& nodes,
+                                   const std::string& zone);
   kj::Promise<Comparison> verify(std::uint64_t group);
   kj::Promise<GroupRecovery> recover_group(const RecoveryRequest& request);
   kj::Promise<LostSlots> lost_slots();

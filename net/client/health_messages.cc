@@ -66,15 +66,25 @@ void fill_comparison(const Comparison& comparison, wire::Comparison::Builder out
     copies[i].setDigest(copy.digest.value_or(0));
     copies[i].setDamaged(copy.damaged);
     copies[i].setUnchecked(whole_text(copy.unchecked));
+    copies[i].setFilesChecked(copy.files_checked);
+    auto files = copies[i].initDamagedFiles(static_cast<unsigned>(copy.damaged_files.size()));
+    for (unsigned j = 0; j < files.size(); ++j) {
+      files[j].setName(whole_text(copy.damaged_files[j].name));
+      files[j].setWhat(whole_text(copy.damaged_files[j].what));
+    }
   }
 }
 
 Comparison read_comparison(wire::Comparison::Reader in) {
   Comparison comparison{in.getGroup(), in.getIndex(), {}, in.getNextGroup()};
   for (const auto one : in.getCopies()) {
-    comparison.copies.push_back({one.getNode(),
-                                 one.getHasDigest() ? std::optional(one.getDigest()) : std::nullopt,
-                                 one.getDamaged(), whole_string(one.getUnchecked())});
+    comparison.copies.push_back(
+        {one.getNode(), one.getHasDigest() ? std::optional(one.getDigest()) : std::nullopt,
+         one.getDamaged(), whole_string(one.getUnchecked()), one.getFilesChecked()});
+    for (const auto file : one.getDamagedFiles()) {
+      comparison.copies.back().damaged_files.push_back(
+          {whole_string(file.getName()), whole_string(file.getWhat())});
+    }
   }
   return comparison;
 }

@@ -74,12 +74,14 @@ Result<AdminAnswer> left_to_move(const ServerParts& parts) {
                      placement_progress(parts).replicas_to_move};
 }
 
-// `node` 0 asks for the health.
-Result<AdminAnswer> assess(const ServerParts& parts, NodeId node) {
+Result<AdminAnswer> assess(const ServerParts& parts, const AdminCommand& command) {
   const Result<Examination> examined = parts.monitor->examine();
   if (!examined) return examined.error();
   const auto& [survey, report] = examined.value();
-  return AdminAnswer{.assessment = node ? judge_stop(survey, report, node) : report.assessment};
+  if (command.kind == AdminKind::kHealth) return AdminAnswer{.assessment = report.assessment};
+  StopRequest request{{command.node, command.second_node}, command.text};
+  std::erase(request.nodes, NodeId{});
+  return AdminAnswer{.assessment = judge_stop(survey, report, request)};
 }
 
 Result<AdminAnswer> verify_all_groups(const ServerParts& parts) {
@@ -101,6 +103,7 @@ std::span<const AdminRow> admin_table() {
 std::string to_string(const AdminCommand& command) {
   std::string words(kAdminRows.at(static_cast<std::size_t>(command.kind)).name);
   if (command.node) words += " " + std::to_string(command.node.value);
+  if (command.second_node) words += "," + std::to_string(command.second_node.value);
   if (command.number > 0) words += " " + std::to_string(command.number);
   if (command.kind == AdminKind::kCopies && command.number == 0) words += " all";
   if (command.kind == AdminKind::kMove) {
@@ -108,6 +111,7 @@ std::string to_string(const AdminCommand& command) {
              std::to_string(command.move.slots.last) + " " +
              std::to_string(command.move.target.value);
   }
+  if (command.kind == AdminKind::kCanStop && !command.text.empty()) words += " --zone";
   if (!command.text.empty()) words += " " + command.text;
   return "`" + words + (command.dry_run ? " --dry-run" : "") + "` at " + host_of(command.asked);
 }
@@ -146,7 +150,7 @@ Result<AdminAnswer> execute(const AdminCommand& command, const ServerParts& part
       return left_to_move(parts);
     case kHealth:
     case kCanStop:
-      return assess(parts, command.node);
+      return assess(parts, command);
     case kVerify:
       return verify_all_groups(parts);
     case kSplit:

@@ -58,8 +58,9 @@ struct AdminCommand {
   NodeId node = {};
   std::uint64_t number = 0;  // of groups or copies
   Assignment move = {};
-  std::string text = {};  // an address, the value of an option, or flags
+  std::string text = {};  // an address, the value of an option, a zone, or flags
   bool dry_run = false;
+  NodeId second_node = {};  // of `can-stop`
 };
 
 // For example "`drain 4` at n2".

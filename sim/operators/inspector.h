@@ -1,8 +1,9 @@
 // Gives `cluster health`, `can-stop` and `verify`, and judges their answers by which machines
 // really run and by the groups' committed members.
 //
-// Under faults only a reassuring answer can be wrong, or a difference of replicas. Once the cluster
-// is at rest, the answers must come to be exactly right.
+// Under faults only a reassuring answer can be wrong, a difference of replicas, or a damaged file
+// where no fault has struck a disk. Once the cluster is at rest, the answers must come to be
+// exactly right.
 #pragma once
 
 #include <map>
@@ -38,6 +39,7 @@ class Inspector {
 
   std::optional<Moment> now() const;
   std::string false_reassurance(const AdminCommand& command, const Moment& before) const;
+  std::optional<std::string> wrong_at_rest(const AdminCommand& command);
   std::string wrong_answer(const AdminCommand& command, const AdminAnswer& answer) const;
 
   const Surroundings& world_;

@@ -5,11 +5,13 @@ import json
 import re
 import subprocess
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 from synchrodb.processes import Process
 
+from support.health import ask, await_healthy, kinds
 from support.load import Load
 from support.processes import free_port
 from support.shards import shards
@@ -17,22 +19,6 @@ from support.shards import shards
 ROOT = Path(__file__).resolve().parents[2]
 RULES = ROOT / "packaging" / "prometheus-rules.yml"
 MARKUP = "<b id=\"x\">'&amp;"
-
-
-def ask(node, *words):
-    """The JSON of a command, whose exit code must agree with it."""
-    done = node.cli("cluster", *words, "--json", check=False)
-    answer = json.loads(done.stdout)
-    assert done.returncode == (1 if answer["problems"] else 0), done.stderr
-    return answer
-
-
-def kinds(answer):
-    return [problem["kind"] for problem in answer["problems"]]
-
-
-def await_healthy(cluster):
-    cluster.wait(lambda: not ask(cluster.nodes[1], "health")["problems"], "it is healthy", 60)
 
 
 def gauge(node, name):
@@ -137,6 +123,78 @@ def test_verify_finds_a_replica_that_differs_and_health_needs_no_leader(cluster_
         cluster.kill(2)
         cluster.kill(3)
         assert kinds(ask(one, "health")) == ["cut-off", "lost-groups", "silent-nodes"]
+
+
+def test_clocks_and_zones_are_judged_and_several_nodes_can_be_asked_about(cluster_of):
+    with in_zones(cluster_of(5), "aabbc") as cluster:
+        one = cluster.nodes[1]
+        await_healthy(cluster)
+        questions = {(2, 5): "safe", ("1,2,5",): "unsafe", (2, 9): "unknown",
+                     ("--zone", "a"): "safe", (5, "--zone", "b"): "unsafe",
+                     ("--zone", "d"): "unknown"}
+        assert {words: ask(one, "can-stop", *words)["verdict"] for words in questions} == questions
+        assert one.cli("cluster", "can-stop", check=False).returncode == 2
+
+        cluster.nodes[5].call("CONFIG", "SET", "zone", "b")
+        cluster.clock(4, offset=-90)
+        for node in (one, cluster.nodes[4]):
+            zones, clocks = ask(node, "health")["problems"]
+            assert zones["kind"] == "shared-zones" and "zone b would stop" in zones["text"]
+            assert (clocks["kind"], clocks["nodes"]) == ("wrong-clocks", [4])
+            assert re.search(r"(89|90)\.\d s behind", clocks["text"])
+        assert ask(one, "can-stop", "--zone", "b")["verdict"] == "unsafe"
+
+
+def test_verify_reads_the_files_and_only_damage_alarms_it(cluster_of):
+    # With fault injection, a server would keep its folder's list of files in memory.
+    # An election would write over the damage to the hard state.
+    options = {"fault_injection": False, "snapshot_every_mb": 1, "election_timeout_ms": 1500}
+    with cluster_of(3, **options) as cluster:
+        one, two, three = cluster.nodes.values()
+        await_healthy(cluster)
+        first_segment = min(one.data.glob("wal-0*"))
+
+        def write():
+            for number in range(100):
+                one.call("SET", f"key-{number % 4}", "v" * 100_000, timeout=30)
+
+        with ThreadPoolExecutor() as pool:
+            writing = pool.submit(write)
+            while not writing.done():
+                assert "damaged-files" not in kinds(ask(two, "verify"))
+            writing.result()
+        assert not first_segment.exists()
+        for node in cluster.nodes.values():
+            node.cli("cluster", "snapshot")
+        assert "the files of 3 nodes checked" in ask(one, "verify")["summary"]
+
+        def damaged_files():
+            answer = ask(one, "verify")
+            assert answer["verdict"] == ("damaged" if answer["problems"] else "identical")
+            return {(copy["node"], file["name"]) for copy in answer["groups"][0]["replicas"]
+                    for file in copy["damaged_files"]}
+
+        def damage(path, offset):
+            with path.open("r+b") as file:
+                file.seek(offset)
+                file.write(b"rot")
+            return path.name
+
+        mendable = {(2, damage(max(two.data.glob("wal-0*")), 600)),
+                    (2, damage(max(two.data.glob("snapshot-*")), 100_000)),
+                    (2, damage(two.data / "hard-state-b", 40))}
+        assert damaged_files() == mendable
+        assert "hard-state-b on node 2" in one.cli("cluster", "verify", check=False).stdout.replace(
+            "\n  ", " ")
+        cluster.terminate(2)
+        cluster.restart(2)
+        await_healthy(cluster)
+        assert damaged_files() == set()
+
+        max(three.data.glob("snapshot-*")).unlink()
+        assert damaged_files() == {(3, "snapshot-0000000000000001-*")}
+        identity = {(1, damage(one.data / name, 30)) for name in ("node-identity", "folder-id")}
+        assert identity < damaged_files()
 
 
 def test_every_node_says_why_the_copies_were_not_founded(cluster_of):

@@ -7,6 +7,16 @@
 #include "cmd/cli/common/exit_codes.h"
 
 namespace synchrodb::cli {
+namespace {
+
+// Ids are never 0: that is "none". (CLI11 by itself takes -1 for a great number.)
+std::string check_node_id(const std::string& text) {
+  const bool digits = text.find_first_not_of("0123456789") == std::string::npos;
+  const bool zero = text.find_first_not_of('0') == std::string::npos;
+  return digits && !zero ? "" : "\"" + text + "\" is not a node id (1 or more)";
+}
+
+}  // namespace
 
 std::string without_leading_zeros(std::string number) {
   while (number.size() > 1 && number[0] == '0' && number[1] >= '0' && number[1] <= '9') {
@@ -35,16 +45,17 @@ CLI::App* add_planning_word(CLI::App& cluster, Operator& op, const std::string& 
   return word;
 }
 
-// Ids are never 0: that is "none". (CLI11 by itself takes -1 for a great number.)
 CLI::Option* take_node(CLI::App& word, std::uint64_t& node) {
-  const auto check = [](const std::string& text) -> std::string {
-    const bool digits = text.find_first_not_of("0123456789") == std::string::npos;
-    const bool zero = text.find_first_not_of('0') == std::string::npos;
-    return digits && !zero ? "" : "\"" + text + "\" is not a node id (1 or more)";
-  };
   return word.add_option("node", node, "id of a node")
       ->transform(without_leading_zeros)
-      ->check(check, "ID");
+      ->check(check_node_id, "ID");
+}
+
+CLI::Option* take_nodes(CLI::App& word, std::vector<std::uint64_t>& nodes) {
+  return word.add_option("nodes", nodes, "ids of nodes, such as 3 4 or 3,4")
+      ->delimiter(',')
+      ->transform(without_leading_zeros)
+      ->check(check_node_id, "ID");
 }
 
 int run_administration(const Context& context, std::span<const std::string> words) {

@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "cmd/cli/cluster/operator.h"
 
@@ -30,6 +31,7 @@ CLI::App* add_planning_word(CLI::App& cluster, Operator& op, const std::string& 
                             bool& no_wait);
 // The word's argument "node".
 CLI::Option* take_node(CLI::App& word, std::uint64_t& node);
+CLI::Option* take_nodes(CLI::App& word, std::vector<std::uint64_t>& nodes);
 
 // For an option's transform(): CLI11 by itself takes 010 for 8.
 std::string without_leading_zeros(std::string number);

@@ -3,6 +3,7 @@
 
 #include <cstdio>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -34,13 +35,24 @@ int print_assessment(const Operator& op, const Assessment& assessment, const Jso
   return assessment.ok() ? kExitOk : kExitFailed;
 }
 
-// `node` 0 asks for the health.
-int assess_command(Operator& op, std::uint64_t node) {
+template <class Question>
+int assess_command(Operator& op, const Question& question) {
   Result<Operator::Client*> asked = op.node();
   if (!asked) return op.fail(asked.error());
-  const Result<Assessment> answer =
-      op.ask(node == 0 ? asked.value()->health() : asked.value()->can_stop(node), kAskAnother);
+  const Result<Assessment> answer = op.ask(question(*asked.value()), kAskAnother);
   return answer ? print_assessment(op, answer.value()) : op.fail(answer.error());
+}
+
+struct StopArguments {
+  std::vector<std::uint64_t> nodes;
+  std::string zone;
+};
+
+int can_stop_command(Operator& op, const StopArguments& arguments) {
+  if (arguments.nodes.empty() && arguments.zone.empty())
+    return op.misuse("cluster can-stop: name at least one node, or a --zone");
+  return assess_command(
+      op, [&](Operator::Client& asked) { return asked.can_stop(arguments.nodes, arguments.zone); });
 }
 
 // A large group takes longer than any timeout, so this waits for as long as the node lives.
@@ -56,10 +68,14 @@ Result<Comparison> compare_group(Operator& op, Operator::Client& node, std::uint
 Json comparison_json(const Comparison& comparison) {
   Json replicas = Json::array();
   for (const Comparison::Copy& copy : comparison.copies) {
+    Json files = Json::array();
+    for (const Comparison::DamagedFile& file : copy.damaged_files)
+      files.push_back({{"name", file.name}, {"what", file.what}});
     replicas.push_back({{"node", copy.node},
                         {"digest", copy.digest ? Json(hex_digits(*copy.digest, 16)) : Json()},
                         {"damaged", copy.damaged},
                         {"unchecked", copy.unchecked}});
+    if (copy.files_checked || !files.empty()) replicas.back()["damaged_files"] = files;
   }
   return {{"group", comparison.group}, {"index", comparison.index}, {"replicas", replicas}};
 }
@@ -85,11 +101,14 @@ int verify_command(Operator& op) {
 }  // namespace
 
 void add_health_words(CLI::App& cluster, Operator& op, int& exit_code) {
-  add_word(cluster, op, "health")->callback([&] { exit_code = assess_command(op, 0); });
-  const auto node = std::make_shared<std::uint64_t>();
+  add_word(cluster, op, "health")->callback([&] {
+    exit_code = assess_command(op, [](Operator::Client& asked) { return asked.health(); });
+  });
+  const auto stop = std::make_shared<StopArguments>();
   CLI::App* can_stop = add_word(cluster, op, "can-stop");
-  take_node(*can_stop, *node)->required();
-  can_stop->callback([&op, &exit_code, node] { exit_code = assess_command(op, *node); });
+  take_nodes(*can_stop, stop->nodes);
+  can_stop->add_option("--zone", stop->zone, "all members of this zone as well");
+  can_stop->callback([&op, &exit_code, stop] { exit_code = can_stop_command(op, *stop); });
   CLI::App* verify = add_word(cluster, op, "verify");
   verify->get_option("--timeout")->description("seconds for which the asked node may be silent");
   verify->callback([&] { exit_code = verify_command(op); });

@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::array<ClusterWord, 27> kWords = {{
     {"health", "", "a verdict, and each problem with what to do; exits with 0 only if healthy"},
-    {"can-stop", "ID", "whether every group goes on serving if this node stops"},
-    {"verify", "", "compares the replicas of each group at one index of its log"},
+    {"can-stop", "ID...|--zone ZONE", "whether every group goes on serving if these nodes stop"},
+    {"verify", "", "compares the replicas of each group, and checks every node's files"},
     {"status", "", "every node: role, term, log, keys, memory"},
     {"members", "", "who belongs to the cluster, as the asked node knows it"},
     {"add", "ID HOST:RPCPORT [--learner] [--dry-run] [--no-wait]",

@@ -21,6 +21,7 @@ std::string DigestReply::encode() const {
   put_varint(digest ? 1 : 0, out);
   put_fixed64(digest.value_or(0), out);
   put_varint(scrub ? static_cast<std::uint64_t>(*scrub) + 1 : 0, out);
+  if (files) files->put(out);
   return out;
 }
 
@@ -30,6 +31,7 @@ std::optional<DigestReply> DigestReply::decode(std::string_view bytes) {
   const bool has_digest = in.varint() != 0;
   const std::uint64_t digest = in.fixed64();
   const std::uint64_t scrub = in.varint();
+  if (!in.at_end()) reply.files = FolderReport::read(in);
   if (!in.ok() || scrub > static_cast<std::uint64_t>(ScrubState::kDamaged) + 1) return std::nullopt;
   if (has_digest) reply.digest = digest;
   if (scrub > 0) reply.scrub = static_cast<ScrubState>(scrub - 1);
@@ -73,11 +75,13 @@ ClientReply DigestService::answer(const ClientRequest& request) {
     reply.digest = trail->second.at(index);
   if (const auto scrub = scrubs_.find(request.group); scrub != scrubs_.end())
     reply.scrub = scrub->second;
+  if (request.group == kMetaGroup) reply.files = files_.report();
   return node_reply(reply.encode());
 }
 
 void DigestService::begin(GroupId group) {
   const Replica& replica = *parts_.node.replica(group);
+  if (group == kMetaGroup) files_.begin();
   Trail& trail = trails_[group];
   trail.begun = parts_.host.now();
   if (!replica.mid_command())

@@ -2,7 +2,8 @@
 //
 // The first request makes the node remember the digest after each entry that it applies, and begin
 // to scrub the keys. Later ones ask for the digest at an index, and for the scrub's result. So
-// nothing is written to the log, and no client waits.
+// nothing is written to the log, and no client waits. Every member has group 1, so the first
+// request for that group also begins the check of the node's files.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,7 @@
 
 #include "engine/env/transport.h"
 #include "engine/keyspace/keyspace.h"
+#include "engine/server/monitor/folder_scrub.h"
 
 namespace synchrodb {
 
@@ -23,6 +25,7 @@ struct DigestReply {
   Index applied;
   std::optional<std::uint64_t> digest = {};  // at the index that was asked for
   std::optional<ScrubState> scrub = {};      // nothing: none has begun since the node's start
+  std::optional<FolderReport> files = {};    // only for group 1, and from release 0.5 on
 
   std::string encode() const;
   // Hostile input is safe.
@@ -34,8 +37,9 @@ ClientRequest make_digest_request(GroupId group, Index index);
 
 class DigestService {
  public:
-  // `parts` outlives this.
-  explicit DigestService(const ServerParts& parts) : parts_(parts) {}
+  // `parts` and the folder's disks outlive this.
+  DigestService(const ServerParts& parts, const DataFolder& folder)
+      : parts_(parts), files_(parts, folder) {}
 
   // Never parks.
   ClientReply answer(const ClientRequest& request);
@@ -57,6 +61,7 @@ class DigestService {
   void scrub(GroupId group);
 
   const ServerParts& parts_;
+  FolderScrub files_;
   std::map<GroupId, Trail> trails_;
   std::map<GroupId, ScrubState> scrubs_;
 };

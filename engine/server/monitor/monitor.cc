@@ -9,6 +9,7 @@
 #include "engine/placement/planner.h"
 #include "engine/server/admin/elections.h"
 #include "engine/server/admin/shard_administration.h"
+#include "engine/server/monitor/service_report.h"
 #include "engine/server/monitor/unserved_slots.h"
 
 namespace synchrodb {
@@ -23,6 +24,8 @@ constexpr Duration kOldestAnswer = seconds(120);
 constexpr Duration kBetweenSurveys = milliseconds(100);
 // From then on a leader hands its groups over.
 constexpr Duration kHungDisk = seconds(2);
+// A process that is refused dials again at least once a second, for as long as it runs.
+constexpr Duration kOldestRefusal = seconds(3);
 
 Duration silence_timeout(const ServerParts& parts) {
   return std::max(kSilentAfter, milliseconds(parts.options().consensus.election_timeout_ms));
@@ -62,6 +65,19 @@ void add_replicas(const ServerParts& parts, NodeCondition& own) {
   }
 }
 
+// `cluster remove` first drains the node, and is refused if the planner cannot empty it. Only the
+// first of `contact` is advised to be removed, and a plan is costly.
+void find_removal_obstacle(const ServerParts& parts, Survey::Contact contact, Survey& survey) {
+  const auto first = std::ranges::find_if(
+      survey.nodes, [contact](const auto& node) { return node.second.contact == contact; });
+  if (first == survey.nodes.end()) return;
+  Placement wanted = placement_of(parts.node);
+  wanted.nodes[first->first].draining = true;
+  const PlannedPlacement planned = plan_placement(std::move(wanted), parts.node.view().census());
+  if (planned.stuck.contains(first->first))
+    first->second.irremovable = planned.stuck.at(first->first);
+}
+
 void add_directory(const ServerParts& parts, Survey& survey) {
   const ShardState& shards = parts.meta_replica()->state_machine().shards();
   const Directory& directory = shards.directory;
@@ -82,15 +98,34 @@ void add_directory(const ServerParts& parts, Survey& survey) {
   survey.copies = directory.placement.copies;
   survey.move = directory.move;
   survey.slots_to_move = slots_to_move(shards);
+  survey.expelled = directory.recoveries.expelled;
   if (survey.copies == 0) return;
+  find_removal_obstacle(parts, Survey::Contact::kSilent, survey);
+  find_removal_obstacle(parts, Survey::Contact::kKeptOut, survey);
   survey.obstacle =
       placement_obstacle(plan_placement(directory.placement, parts.node.view().census()));
 }
 
 }  // namespace
 
-ClusterMonitor::ClusterMonitor(const ServerParts& parts)
-    : parts_(parts), moves_(parts.started), digests_(parts) {}
+ClusterMonitor::ClusterMonitor(const ServerParts& parts, const DataFolder& folder)
+    : parts_(parts), moves_(parts.started), digests_(parts, folder) {}
+
+// A node of another cluster that has a wrong address says nothing about the member with its id.
+void ClusterMonitor::on_greeted(const Hello& hello, const std::string& why) {
+  if (why.empty()) {
+    refusals_.erase(hello.node);
+  } else if (parts_.book.find(hello.node) != nullptr &&
+             (hello.cluster == parts_.identity.cluster || says_other_folder(why, hello.node))) {
+    refusals_[hello.node] = {parts_.host.now(), why};
+  }
+}
+
+// A node with an empty folder does not know the members that have joined later, so it dials none of
+// them.
+void ClusterMonitor::on_failed_dial(NodeId node, const std::string& why) {
+  if (says_other_folder(why, node)) refusals_[node] = {parts_.host.now(), why};
+}
 
 void ClusterMonitor::tick() {
   if (parts_.sharded() && parts_.meta_replica() != nullptr)
@@ -115,7 +150,8 @@ NodeCondition ClusterMonitor::own_condition() const {
       .ignored_options = parts_.health->ignored_options(),
       .max_bytes = static_cast<std::uint64_t>(parts_.options().limits.maxmemory_bytes),
       .slots_idle = now - moves_.of_slots(),
-      .replicas_idle = now - moves_.of_replicas()};
+      .replicas_idle = now - moves_.of_replicas(),
+      .service = describe_service(parts_)};
   for (const NodeId node : parts_.meta_replica()->protocol().configuration().members()) {
     if (node == parts_.identity.node) continue;
     if (!parts_.transport.connected(node) || parts_.transport.detours().relay_to(node))
@@ -151,6 +187,8 @@ void ClusterMonitor::ask(const std::vector<NodeId>& nodes, Instant deadline) {
         answer.contact = Survey::Contact::kOlder;
       } else if (auto told = body != nullptr ? NodeCondition::decode(*body) : std::nullopt) {
         answer = {asked, Survey::Contact::kAnswers, *std::move(told)};
+        if (const auto& service = answer.condition.service)
+          answer.clock = clock_offset_of(*service, parts_, asked);
       }
       const auto known = answers_.find(node);
       if (known == answers_.end() || known->second.asked <= asked)
@@ -170,6 +208,13 @@ const ClusterMonitor::Answer* ClusterMonitor::answer_of(NodeId node) const {
   return usable ? &found->second : nullptr;
 }
 
+std::string ClusterMonitor::recent_refusal_of(NodeId node) const {
+  const auto found = refusals_.find(node);
+  const bool recent =
+      found != refusals_.end() && parts_.host.now() - found->second.at < kOldestRefusal;
+  return recent ? found->second.why : "";
+}
+
 // The leader of group 1 may know of changes that this node has missed.
 std::vector<NodeId> ClusterMonitor::members(Instant since) const {
   const Protocol& own = parts_.meta_replica()->protocol();
@@ -187,7 +232,16 @@ std::vector<NodeId> ClusterMonitor::members(Instant since) const {
 
 Survey::Node ClusterMonitor::describe(NodeId node) const {
   Survey::Node described;
-  if (const Answer* answer = answer_of(node)) described = {answer->contact, answer->condition};
+  if (const Answer* answer = answer_of(node))
+    described = {
+        .contact = answer->contact, .condition = answer->condition, .clock = answer->clock};
+  // No request reaches a process that the handshake refuses.
+  if (std::string refusal = recent_refusal_of(node);
+      described.contact == Survey::Contact::kAnswers) {
+    described.impostor = std::move(refusal);
+  } else if (described.contact == Survey::Contact::kSilent && !refusal.empty()) {
+    described = {Survey::Contact::kKeptOut, {.not_ready = std::move(refusal)}};
+  }
   if (const NodeAddress* address = parts_.book.find(node))
     described.address = address->resp.empty() ? address->rpc : address->resp;
   if (parts_.node.view().active()) described.unwell = parts_.node.view().why_unwell(node);
@@ -212,6 +266,7 @@ Examination ClusterMonitor::examine_once(Duration patience) {
   Survey survey{parts_.identity.node};
   for (const NodeId node : nodes) survey.nodes[node] = describe(node);
   add_directory(parts_, survey);
+  if (parts_.kept_out().empty()) survey.own_rpc = to_string(advertised_rpc(parts_.options()));
   HealthReport report = judge_health(survey);
   return {std::move(survey), std::move(report)};
 }

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "engine/health/cluster_health.h"
@@ -14,6 +15,7 @@
 
 namespace synchrodb {
 
+struct Hello;
 struct ServerParts;
 
 struct Examination {
@@ -23,8 +25,13 @@ struct Examination {
 
 class ClusterMonitor {
  public:
-  // `parts` outlives this.
-  explicit ClusterMonitor(const ServerParts& parts);
+  // `parts` and the folder's disks outlive this.
+  ClusterMonitor(const ServerParts& parts, const DataFolder& folder);
+
+  // A process has dialled this node, and was refused for the reason `why`; empty: it was let in.
+  void on_greeted(const Hello& hello, const std::string& why);
+  // This node has failed to connect to `node`.
+  void on_failed_dial(NodeId node, const std::string& why);
 
   // To be called once a second.
   void tick();
@@ -42,11 +49,17 @@ class ClusterMonitor {
     Instant asked;
     Survey::Contact contact = Survey::Contact::kSilent;
     NodeCondition condition = {};
+    std::optional<Survey::ClockOffset> clock = {};
+  };
+  struct Refusal {
+    Instant at;
+    std::string why;
   };
 
   Examination examine_once(Duration patience);
   void ask(const std::vector<NodeId>& nodes, Instant deadline);
   const Answer* answer_of(NodeId node) const;
+  std::string recent_refusal_of(NodeId node) const;
   std::vector<NodeId> members(Instant since) const;
   Survey::Node describe(NodeId node) const;
   NodeCondition own_condition() const;
@@ -54,7 +67,8 @@ class ClusterMonitor {
   const ServerParts& parts_;
   MoveProgress moves_;
   DigestService digests_;
-  std::map<NodeId, Answer> answers_;  // the latest of each
+  std::map<NodeId, Answer> answers_;    // the latest of each
+  std::map<NodeId, Refusal> refusals_;  // the latest handshake of each that was refused
   std::shared_ptr<const Examination> recent_;
   Instant recent_at_;
   bool refreshing_ = false;

@@ -99,8 +99,14 @@ class ReplicaComparer {
     if (!copy.digest) copy.digest = reply.digest;
     copy.damaged = reply.scrub == ScrubState::kDamaged;
     if (!reply.scrub) return give_up(position, "has restarted meanwhile");
+    if (reply.files) {
+      copy.files_checked = !reply.files->running && reply.files->unchecked.empty();
+      copy.damaged_files = reply.files->damaged;
+    }
     if (copy.digest) {
-      if (reply.scrub != ScrubState::kRunning) std::erase(open_, position);
+      if (reply.scrub == ScrubState::kRunning || (reply.files && reply.files->running)) return;
+      if (reply.files && !copy.files_checked) return give_up(position, reply.files->unchecked);
+      std::erase(open_, position);
     } else if (reply.applied.value >= result_.index) {
       give_up(position, "has passed the index without a digest");
     } else if (parts_.host.now() >= catch_up_by_) {

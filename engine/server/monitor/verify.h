@@ -2,7 +2,8 @@
 //
 // Each replica begins to remember its digests, and names its applied index (digest_service.h). All
 // of them will pass the highest of these, so that is where they are compared. The digests are
-// running sums, so each replica also checks its own against its keys.
+// running sums, so each replica also checks its own against its keys. With group 1, each member
+// also checks its files (folder_scrub.h).
 #pragma once
 
 #include "engine/base/result.h"

@@ -20,14 +20,15 @@ using ::testing::Not;
 using Contact = Survey::Contact;
 
 // Group 1 is on the first five nodes. Each other group is on three neighbours, and the first of
-// them leads it. Node n is in zone n % 3.
+// them leads it. Node n is in zone n % 3 if three equal zones are possible, or else in its own.
 struct Surveyed {
   Surveyed(std::uint64_t nodes, std::uint64_t data_groups) : survey{NodeId{1}} {
     SYNCHRODB_ASSERT(nodes > 0, "groups need nodes");
     survey.copies = 3;
     std::vector<NodeId> first;
     for (std::uint64_t id = 1; id <= nodes; ++id) {
-      node(id) = {Contact::kAnswers, {.labels = {"z" + std::to_string(id % 3), "h"}}};
+      node(id) = {Contact::kAnswers,
+                  {.labels = {"z" + std::to_string(nodes % 3 == 0 ? id % 3 : id), "h"}}};
       if (id <= 5) first.push_back(NodeId{id});
     }
     add_group(first, 0);
@@ -85,8 +86,9 @@ struct Surveyed {
     return found;
   }
   std::string stop(std::uint64_t id) const {
-    return judge_stop(survey, judge_health(survey), NodeId{id}).verdict;
+    return judge_stop(survey, judge_health(survey), {{NodeId{id}}}).verdict;
   }
+  std::string advice() const { return health().problems.at(0).advice; }
 
   Survey survey;
 };
@@ -95,7 +97,10 @@ void expect_fits_a_screen(const Assessment& assessment) {
   const std::string text = to_text(assessment);
   EXPECT_LE(std::ranges::count(text, '\n'), 24) << text;
   std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
+  for (std::string line; std::getline(lines, line);) {
+    const bool is_one_command = line.starts_with("     `") && line.rfind(' ') < line.rfind('`');
+    EXPECT_TRUE(line.size() <= 80 || is_one_command) << line;
+  }
 }
 
 TEST(JudgeHealth, AWholeClusterIsHealthyAndAnyNodeMayStop) {
@@ -130,6 +135,86 @@ TEST(JudgeHealth, ALostGroupIsNamedWithItsSlotsAndItsRemedy) {
   EXPECT_THAT(report.assessment.problems[1].advice, Not(HasSubstr("remove")));
   EXPECT_EQ(cluster.stop(7), "unsafe");
   EXPECT_EQ(cluster.stop(3), "safe");
+}
+
+TEST(JudgeHealth, ARecoveryNamesEveryAbsentMemberAndOffersNoExpelledOne) {
+  Surveyed cluster(10, 10);
+  cluster.kill({6, 8, 10});
+  cluster.node(10).contact = Contact::kKeptOut;
+  EXPECT_THAT(cluster.advice(), HasSubstr("`cluster recover-group 7 --stopped 6,8,10 --dry-run`"));
+  cluster.survey.expelled = {NodeId{6}, NodeId{8}, NodeId{10}};
+  for (const NodeId id : cluster.survey.expelled) cluster.survey.nodes.erase(id);
+  EXPECT_THAT(cluster.advice(), HasSubstr("`cluster recover-group 7 --dry-run`"));
+  EXPECT_THAT(cluster.advice(), Not(HasSubstr("start")));
+}
+
+TEST(JudgeHealth, ALongCommandIsNeitherShortenedNorBroken) {
+  Surveyed cluster(100, 100);
+  std::vector<std::uint64_t> dead;
+  std::string list;
+  for (std::uint64_t id = 60; id < 100; ++id) {
+    dead.push_back(id);
+    list += (list.empty() ? "" : ",") + std::to_string(id);
+  }
+  cluster.kill(dead);
+  EXPECT_THAT(to_text(cluster.health()),
+              HasSubstr("`cluster recover-group 60 --stopped " + list + " --dry-run`"));
+}
+
+TEST(JudgeHealth, AnOptionThatDiffersIsNamedAndAPasswordIsNeverShown) {
+  Surveyed cluster(4, 1);
+  // Node 4 is of a release that reports no options.
+  const auto set = [&](const char* name, const char* usual, const char* at_node_2) {
+    for (std::uint64_t id = 1; id <= 3; ++id)
+      cluster.node(id).condition.service = {.options = {{name, id == 2 ? at_node_2 : usual}}};
+  };
+  set("reads", "lease", "lease");
+  EXPECT_THAT(cluster.kinds(), IsEmpty());
+  set("notify-keyspace-events", "K$", "");
+  EXPECT_THAT(cluster.advice(), HasSubstr("`CONFIG SET notify-keyspace-events 'K$'` at node 2"));
+  set("sentinel-masters", "it's", "");
+  EXPECT_THAT(cluster.advice(), Not(HasSubstr("CONFIG SET")));
+  set("requirepass", "fa1ce", "c0ffe");
+  const std::string text = to_text(cluster.health());
+  EXPECT_THAT(text, HasSubstr("requirepass differs at node 2"));
+  EXPECT_FALSE(text.contains("fa1ce") || text.contains("c0ffe")) << text;
+}
+
+TEST(JudgeHealth, AClockIsWrongOnlyIfNoDelayExplainsIt) {
+  Surveyed cluster(3, 1);
+  cluster.node(1).clock = cluster.node(2).clock = {Duration{}, milliseconds(1)};
+  cluster.node(3).clock = {milliseconds(-1'900), milliseconds(-100)};
+  EXPECT_THAT(cluster.kinds(), IsEmpty());
+  cluster.node(3).clock = {milliseconds(-1'900), milliseconds(-1'800)};
+  EXPECT_THAT(cluster.kinds(), ElementsAre("wrong-clocks"));
+  EXPECT_THAT(cluster.health().problems[0].text, HasSubstr("node 3 is 1.9 s behind"));
+  cluster.node(2).clock.reset();
+  EXPECT_THAT(cluster.health().problems.at(0).nodes, ElementsAre(1, 3));
+}
+
+TEST(JudgeHealth, CopiesShareAZoneToTheirHarmOnlyIfItsLossStopsThem) {
+  Surveyed cluster(6, 6);
+  cluster.node(6).condition.labels.zone = "z1";
+  EXPECT_THAT(cluster.kinds(), ElementsAre("shared-zones"));
+  EXPECT_THAT(cluster.health().problems[0].groups, ElementsAre(5, 6, 7));
+  for (auto& [id, node] : cluster.survey.nodes) node.condition.labels.zone = "z1";
+  EXPECT_THAT(cluster.kinds(), IsEmpty());
+  EXPECT_THAT(cluster.health().notes, ElementsAre("all copies are in zone z1"));
+  for (auto& [id, node] : cluster.survey.nodes) node.condition.labels.zone = "";
+  EXPECT_EQ(cluster.health().problems.size() + cluster.health().notes.size(), 0U);
+}
+
+TEST(JudgeStop, NodesThatMayEachStopMayNotAllStop) {
+  const Surveyed cluster(6, 6);
+  const auto verdict = [&](const StopRequest& request) {
+    return judge_stop(cluster.survey, judge_health(cluster.survey), request).verdict;
+  };
+  EXPECT_EQ(verdict({{NodeId{1}, NodeId{4}, NodeId{1}}}), "safe");
+  EXPECT_EQ(verdict({{NodeId{1}, NodeId{2}}}), "unsafe");
+  EXPECT_EQ(verdict({.zone = "z2"}), "safe");
+  EXPECT_EQ(verdict({{NodeId{6}}, "z2"}), "unsafe");
+  EXPECT_EQ(verdict({{NodeId{6}}, "z9"}), "unknown");
+  EXPECT_EQ(verdict({}), "unknown");
 }
 
 TEST(JudgeHealth, ALostGroupWithoutSlotsMattersOnlyIfSlotsAreToComeToIt) {
@@ -239,7 +324,7 @@ TEST(JudgeHealth, ALargeClusterInMuchTroubleFitsAScreen) {
   cluster.node(17) = {Contact::kKeptOut};
   EXPECT_THAT(to_text(cluster.health()), HasSubstr("older-nodes"));
   expect_fits_a_screen(cluster.health());
-  expect_fits_a_screen(judge_stop(cluster.survey, judge_health(cluster.survey), NodeId{1}));
+  expect_fits_a_screen(judge_stop(cluster.survey, judge_health(cluster.survey), {{NodeId{1}}}));
 }
 
 TEST(JudgeHealth, ALabelCannotSteerTheTerminal) {
@@ -258,9 +343,13 @@ TEST(NodeCondition, DecodesWhatItEncodesAndNoPartOfIt) {
   own.groups.begin()->second.committed = false;
   const std::string bytes = own.encode();
   EXPECT_EQ(NodeCondition::decode(bytes), own);
-  EXPECT_EQ(NodeCondition::decode(bytes + "more"), own);
-  for (std::size_t size = 0; size < bytes.size(); ++size)
-    EXPECT_FALSE(NodeCondition::decode(bytes.substr(0, size))) << size;
+  own.service = {{{"reads", "lease"}}, 5, 10, WallTime{77}, 4, 3};
+  const std::string longer = own.encode();
+  EXPECT_EQ(NodeCondition::decode(longer), own);
+  EXPECT_EQ(NodeCondition::decode(longer + "more"), own);
+  // The only part that is whole is the answer of release 0.4.
+  for (std::size_t size = 0; size < longer.size(); ++size)
+    EXPECT_EQ(NodeCondition::decode(longer.substr(0, size)).has_value(), size == bytes.size());
 }
 
 TEST(JudgeComparisons, TellsDifferencesFromWhatWasNotCompared) {
@@ -284,6 +373,18 @@ TEST(JudgeComparisons, TellsDifferencesFromWhatWasNotCompared) {
     many.back().group = id;
   }
   expect_fits_a_screen(judge_comparisons(many));
+}
+
+TEST(JudgeComparisons, NamesDamagedFilesAndTheNodesThatCannotCheckTheirs) {
+  Comparison first{1, 50, {{1, 7}, {2, 7, false, "", true}, {3, 7, false, "", true}}};
+  const Assessment whole = judge_comparisons({first});
+  EXPECT_EQ(whole.verdict, "identical");
+  EXPECT_THAT(whole.notes, ElementsAre(HasSubstr("files of node 1 were not checked")));
+  first.copies[2].damaged_files.assign(100, {"hard-state-a", "is missing"});
+  const Assessment damaged = judge_comparisons({first});
+  EXPECT_EQ(damaged.verdict, "damaged");
+  EXPECT_THAT(damaged.problems.at(0).text, HasSubstr("hard-state-a on node 3 is missing"));
+  expect_fits_a_screen(damaged);
 }
 
 }  // namespace cluster_health_test
