@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "engine/acl/known_users.h"
 #include "engine/acl/secrets.h"
 #include "engine/health/cluster_health.h"
 #include "engine/server/options/option_table.h"
@@ -27,7 +28,7 @@ std::string password_fingerprint(const ServerParts& parts) {
   const std::string& password = parts.options().security.requirepass;
   if (password.empty()) return "";
   const std::string key = hash_password(parts.identity.cluster + parts.identity.secret);
-  return hash_password(key + password).substr(0, kHexDigits);
+  return hash_password(key + acl::hash_of_requirepass(password)).substr(0, kHexDigits);
 }
 
 WallTime wall_reading(const ServerParts& parts) {
