@@ -2,6 +2,7 @@
 
 #include "engine/command_table/command_table.h"
 #include "engine/commands/subscriber_commands.h"
+#include "engine/requests/watch_token.h"
 
 namespace synchrodb {
 namespace {
@@ -19,7 +20,7 @@ void add_to_footprint(const CommandSpec& command, Args args, Footprint& footprin
     footprint.needs_more |= writes;  // the table is never copied
   } else if (command.group == CommandGroup::kScripting) {
     footprint.scripts = true;
-    footprint.writes_more |= writes;
+    footprint.writes_more |= writes || command.has(kScriptText);  // EVAL_RO caches its script
   } else if (command.key_step == 0 && command.key_count_at == 0) {
     footprint.needs_more |= !command.has(kStateless);
     footprint.writes_more |= writes;
@@ -44,7 +45,10 @@ Footprint footprint_of(const CommandSpec& command, Args args) {
 
 Footprint footprint_of(const RequestViews& request) {
   Footprint footprint;
-  for (const auto& [key, version] : request.watched) footprint.read.push_back(key);
+  for (const auto& [key, version] : request.watched) {
+    footprint.read.push_back(key);
+    footprint.needs_more |= watch_token::was_absent(version);  // see removal_history.h
+  }
   Args rest(request.arguments);
   for (const std::size_t count : request.counts) {
     const CommandSpec* command = find_any_command(rest[0]);

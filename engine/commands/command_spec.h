@@ -66,6 +66,7 @@ enum CommandFlag : CommandFlags {
   kScriptText = 1ULL << 15,  // its first argument is the text of a script
   kOnSubscribers = 1ULL << 48,  // reads or changes the table of subscribers, and nothing else
   kReadsClock = 1ULL << 49,     // its reply changes with time alone: a time left, an idle time
+  kAmplifies = 1ULL << 50,      // may store far more than its arguments hold: see growth_limit.h
 
   // How the server dispatches it.
   kAdmin = 1ULL << 16,

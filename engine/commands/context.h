@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "engine/base/work_budget.h"
+#include "engine/commands/growth_limit.h"
 #include "engine/keyspace/key_statistics.h"
 #include "engine/keyspace/keyspace.h"
 #include "engine/keyspace/published.h"
@@ -70,6 +71,11 @@ struct ReadContext {
   std::string_view permissions = {};     // of those: Request's
   const acl::UserTable* users = nullptr;
   const SubscriberTable* subscribers = nullptr;
+  // A reply that repeats values is refused above this weight (reply_trial.h).
+  std::size_t most_reply_weight = std::numeric_limits<std::size_t>::max();
+  // For SYNCHRODB.WATCH: the version of the last entry, and how often the database was swapped.
+  std::uint64_t version = 0;
+  std::uint64_t swaps = 0;
 
   // Before each key that is visited.
   void step() const {
@@ -129,6 +135,14 @@ struct WriteContext {
   std::string_view permissions = {};     // as ReadContext's
   acl::UserTable* users = nullptr;
   SubscriberTable* subscribers = nullptr;
+  GrowthLimit* growth = nullptr;  // null: the command may add any amount
+
+  // Whether a string (null: a new one) may grow to this size. If not, the command changes nothing
+  // and answers growth->refusal().
+  bool may_lengthen(const Record* record, std::size_t size) const {
+    const std::size_t old = record != nullptr ? record->value.text().size() : 0;
+    return growth == nullptr || size <= old || growth->admits_value(size - old);
+  }
 
   // Others wait for what this entry does, at any node.
   void announce() const {

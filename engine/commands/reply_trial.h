@@ -27,11 +27,12 @@ class ReplyTrial {
   // Counts an element with so many bytes of text. True: the caller adds it to the reply.
   bool keeps(std::size_t bytes) {
     limit_.add(bytes);
-    memory_ += bytes + sizeof(Reply);
+    memory_ += bytes + kWeightOfReplyElement;
     return kept_all();
   }
   bool kept_all() const { return memory_ <= most_memory_; }
   bool exceeded() const { return limit_.exceeded(); }
+  std::size_t weight() const { return memory_; }
 
  private:
   ReplyTrial(ReplyLimit limit, std::size_t most_memory)
@@ -63,15 +64,17 @@ class UncountedPass final : private WorkBudget {
   ReadContext context_;
 };
 
-// What `make(context, trial)` gives, or kReplyOverLimit. `make` changes nothing, and is called
-// twice for a large reply. `limit` may have counted something already.
+// What `make(context, trial)` gives, or kReplyOverLimit, or kReplyTooHeavy. `make` changes nothing,
+// and is called twice for a large reply. `limit` may have counted something already.
 template <class Make>
 Reply reply_within(ReplyLimit limit, const ReadContext& context, Make make) {
   ReplyTrial trial(limit);
   Reply reply = make(context, trial);
-  if (trial.kept_all() && !trial.exceeded()) return reply;
+  const bool too_heavy = trial.weight() > context.most_reply_weight;
+  if (trial.kept_all() && !trial.exceeded() && !too_heavy) return reply;
   discard(reply, context.budget);
   if (trial.exceeded()) return error_reply(InternalError::kReplyOverLimit);
+  if (too_heavy) return error_reply(InternalError::kReplyTooHeavy);
   const UncountedPass again(context);
   trial = ReplyTrial::keeping_all();
   return make(again.context(), trial);

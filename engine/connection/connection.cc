@@ -6,6 +6,7 @@
 
 #include "consensus/defects.h"
 #include "engine/requests/errors.h"
+#include "engine/requests/watch_token.h"
 
 namespace synchrodb {
 namespace {
@@ -43,8 +44,10 @@ void Connection::add(std::vector<std::string> argv) {
   if (auto* reply = std::get_if<Reply>(&step)) return add_reply(std::move(*reply));
   if (auto* read = std::get_if<ReadStep>(&step)) {
     if (tracks()) tracking_->ask(read->argv);
+    if (run_if_cached(*read)) return;
     return batch(std::move(read->argv), read->database, false);
   }
+  cached_scripts_.clear();  // this may be SCRIPT FLUSH
   if (auto* watched = std::get_if<WatchStep>(&step)) return watch(*watched);
   if (auto* waits = std::get_if<WaitStep>(&step)) return wait(std::move(*waits));
   if (auto* follows = std::get_if<FollowStep>(&step)) return follow(std::move(*follows));
@@ -105,8 +108,13 @@ void Connection::watch(const WatchStep& step) {
   execute_batch();
   if (lost_) return;
   // Stale versions would let a transaction through that ought to fail.
-  const Reply versions =
-      read(encode(one_command(step.argv, step.database)), ReadConsistency::kLinearizable);
+  Request request = one_command(step.argv, step.database);
+  request.commands[0][0] = watch_token::kCommand;
+  Reply versions = read(encode(request), ReadConsistency::kLinearizable);
+  // Until all nodes are upgraded there are no tokens, and plain versions must do.
+  const InternalError error = internal_error_in(versions);
+  if (error == InternalError::kFeatureGated || error == InternalError::kUnknownCommand)
+    versions = read(encode(one_command(step.argv, step.database)), ReadConsistency::kLinearizable);
   replies_.push_back(session_.finish_watch(step, versions));
 }
 

@@ -11,8 +11,10 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "engine/acl/known_users.h"
@@ -102,6 +104,10 @@ class Connection {
   void put_reply(std::size_t place, Reply&& reply);
   void note_reads(std::size_t reads, std::size_t bytes);
 
+  // script_caching.cc
+  bool run_if_cached(const ReadStep& step);
+  void cache_script(const std::string& text);
+
   bool tracks() const { return tracking_ != nullptr && tracking_->on(); }
   void track(const Request& request);
   void restrict_scripts(Request& request) const;
@@ -144,6 +150,8 @@ class Connection {
   std::size_t pending_reads_ = 0;
   std::size_t most_reads_ = 8;  // in one batch, by how large the replies have been
   std::size_t expected_ = 0;    // commands of a pipeline, by the last one
+  // The SHA-1 of the scripts that this pipeline has found in a group's cache, or has put there.
+  std::set<std::pair<std::string, GroupId>> cached_scripts_;
   bool lost_ = false;
   bool led_here_ = false;
   Index last_write_;

@@ -16,10 +16,9 @@
 #include "consensus/hash.h"
 #include "engine/keyspace/changes.h"
 #include "engine/keyspace/keyspace.h"
+#include "engine/keyspace/removal_history.h"
 
 namespace synchrodb {
-
-inline constexpr std::size_t kDatabases = 16;
 
 // A key of one of them as a single name: the number comes first.
 inline std::string name_in(std::size_t database, std::string_view key) {
@@ -35,6 +34,8 @@ inline std::string_view key_in_name(std::string_view name) {
 class Databases {
  public:
   Databases() { at(0); }
+  Databases(const Databases&) = delete;
+  Databases& operator=(const Databases&) = delete;
 
   // To be written to.
   Keyspace& at(std::size_t number) {
@@ -43,6 +44,7 @@ class Databases {
       keys = std::make_unique<Keyspace>();
       end_ = std::max(end_, number + 1);
       keys->usage() = all_[0]->usage();
+      keys->note_removals(removals_, number);
       if (most_noted_) begin_notes(number);
     }
     return *keys;
@@ -52,9 +54,14 @@ class Databases {
     return all_[number] != nullptr ? *all_[number] : kNone;
   }
   // Each has the other's keys from here on. References to a keyspace stay with its keys.
-  void swap(std::size_t one, std::size_t other) {
+  // `version` is that of the entry which swaps them.
+  void swap(std::size_t one, std::size_t other, std::uint64_t version) {
     at(one), at(other);
     std::swap(all_[one], all_[other]);
+    for (const std::size_t number : {one, other}) {
+      all_[number]->note_removals(removals_, number);
+      removals_.note_swapped(number, all_[number]->size() > 0, version);
+    }
     if (!most_noted_) return;
     for (const std::size_t number : {one, other}) note_all(number);
   }
@@ -90,6 +97,8 @@ class Databases {
   }
   TouchedKeys& written(std::size_t number) { return written_[number]; }
   KeyEvents& events() { return events_; }
+  RemovalHistory& removals() { return removals_; }
+  const RemovalHistory& removals() const { return removals_; }
 
   // Those with keys, but for the first.
   std::vector<std::size_t> others() const {
@@ -111,6 +120,12 @@ class Databases {
   }
   std::size_t memory_bytes() const {
     return sum([](const Keyspace& keys) { return keys.memory_bytes(); });
+  }
+  std::uint64_t weight() const {
+    return sum([](const Keyspace& keys) { return keys.weight(); });
+  }
+  std::uint64_t built() const {
+    return sum([](const Keyspace& keys) { return keys.built(); });
   }
   // While the first alone has keys, it is what a release with one database has.
   std::uint64_t digest() const {
@@ -179,6 +194,7 @@ class Databases {
   std::size_t end_ = 0;  // none is there from here on
   std::array<TouchedKeys, kDatabases> written_;
   KeyEvents events_;
+  RemovalHistory removals_;
   std::optional<std::size_t> most_noted_;  // nothing: no write is noted
 };
 

@@ -160,12 +160,15 @@ inline void Keyspace::add_to_digest(const Record& record, std::uint64_t hash,
 void Keyspace::count_out(const Record& record, std::uint64_t hash) {
   add_to_digest(record, hash, -hash_of_record(record, hash, hash_of_value(record.value)));
   record_bytes_ -= memory_of(record);
+  weight_ -= weight_of(record);
   if (record.value.first_expiry_ms() != kNoExpiry) expiring_hashes_.remove(record, hash);
 }
 
 void Keyspace::count_in(const Record& record, std::uint64_t hash) {
   add_to_digest(record, hash, hash_of_record(record, hash, hash_of_value(record.value)));
   record_bytes_ += memory_of(record);
+  weight_ += weight_of(record);
+  if (removals_ != nullptr) removals_->note_written(database_, record.version);
   if (record.value.first_expiry_ms() != kNoExpiry) expiring_hashes_.add(record, hash);
   usage_.note(record);
 }
@@ -201,13 +204,19 @@ std::unique_ptr<Record> Keyspace::unlink(const KeyRef& key) {
   table_bytes_ += table.memory_bytes();
   count_out(*record, key.hash);
   unindex_expiry(*record, key.hash);
+  note_removed(key, record->version);
   --page.keys;
   --size_;
   return record;
 }
 
+void Keyspace::note_discarded(const Value& value) {
+  if (value.large() != nullptr) discarded_weight_ += value.weight();
+}
+
 void Keyspace::erase(const KeyRef& key) {
   std::unique_ptr<Record> record = unlink(key);
+  note_discarded(record->value);
   if (snapshot_ != nullptr) [[unlikely]] {
     snapshot_->keep_erased(record, key.hash);
   }
@@ -253,6 +262,7 @@ void Keyspace::assign(Record& record, std::string_view value, std::int64_t expir
 void Keyspace::replace(Record& record, Value value, std::int64_t expiry_ms, std::uint64_t version) {
   if (undo_ != nullptr) keep_old(record.key(), &record, true);
   begin_change(record);
+  note_discarded(record.value);
   leftovers_.take(std::exchange(record.value, std::move(value)));
   move_expiry(record, stable_hash(record.key()), expiry_ms);
   end_change(record, version);
@@ -349,6 +359,7 @@ std::int64_t Keyspace::average_expiry_ms() const {
 
 void Keyspace::clear() {
   if (touched_ != nullptr) touched_->clear_all();
+  if (removals_ != nullptr && size_ > 0) removals_->note_flushed(database_);
   if (table_bytes_ == 0) return;  // no key has ever been here
   Removed removed{std::exchange(pages_, {}), std::exchange(by_expiry_, {}),
                   std::exchange(expiring_hashes_, {})};
@@ -357,6 +368,7 @@ void Keyspace::clear() {
   digest_ = 0;
   if (scrub_ != nullptr) scrub_->on_clear();
   record_bytes_ = 0;
+  discarded_weight_ += std::exchange(weight_, 0);
   table_bytes_ = 0;
   if (snapshot_ != nullptr) snapshot_->keep_pages(removed.pages);
   removed_.push_back(std::move(removed));
@@ -416,6 +428,11 @@ std::size_t Keyspace::memory_of(const Record& record) {
   if (record.expiry_ms != kNoExpiry) bytes += heap_block(4 * sizeof(void*) + sizeof(ByExpiry));
   if (record.value.first_expiry_ms() != kNoExpiry) bytes += ExpiringHashes::bytes_per_key();
   return bytes;
+}
+
+std::uint64_t Keyspace::weight_of(const Record& record) {
+  constexpr std::uint64_t kWeightOfRecord = 48;
+  return kWeightOfRecord + record.key().size() + record.value.weight();
 }
 
 std::size_t Keyspace::memory_bytes() const {

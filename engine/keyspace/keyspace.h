@@ -21,6 +21,7 @@
 #include "engine/keyspace/expiring_hashes.h"
 #include "engine/keyspace/key_usage.h"
 #include "engine/keyspace/leftovers.h"
+#include "engine/keyspace/removal_history.h"
 #include "engine/keyspace/slot_table.h"
 
 namespace synchrodb {
@@ -144,6 +145,16 @@ class Keyspace {
       events_->add(of, event, key, database_);
     }
   }
+  // From here on tells `history` of the keys that are removed, as those of this database. `history`
+  // outlives this.
+  void note_removals(RemovalHistory& history, std::size_t database) {
+    removals_ = &history;
+    database_ = database;
+  }
+  // Tells that history of a key which was written with this version, and is gone.
+  void note_removed(const KeyRef& key, std::uint64_t version) {
+    if (removals_ != nullptr) removals_->note_removed(database_, key.hash, version);
+  }
   // Tells what keys held before they are written (undo.h); null: no longer. FLUSHALL is no such
   // write. Returns who was told until now.
   Undo* note_old(Undo* undo) { return std::exchange(undo_, undo); }
@@ -160,6 +171,12 @@ class Keyspace {
   std::size_t memory_bytes() const;
   // The part of it that a key takes.
   static std::size_t memory_of(const Record& record);
+  // A rough size of the keys that is the same on every replica (Value::weight), and mostly below
+  // memory_bytes().
+  std::uint64_t weight() const { return weight_; }
+  static std::uint64_t weight_of(const Record& record);
+  // The same together with all that was ever left to tidy(). It differs between replicas.
+  std::uint64_t built() const { return weight_ + discarded_weight_; }
   // A sum over the keys of a hash of (key, value, expiry, version).
   std::uint64_t digest() const { return digest_; }
   // What a record should add to it, from the bytes of its key and of a string or packed value.
@@ -249,6 +266,7 @@ class Keyspace {
   // Frees at most `limit` keys, and takes off it what has been freed; true when nothing is left.
   bool free_some(Pages& pages, Expiries& by_expiry, std::size_t& limit);
   Page& page_of(std::uint16_t slot);
+  void note_discarded(const Value& value);
   // Takes a present key out of the tables and of all counts.
   std::unique_ptr<Record> unlink(const KeyRef& key);
   // Before every change of a key; null: there is none yet. `whole`: its value is replaced, or goes.
@@ -280,13 +298,16 @@ class Keyspace {
   std::uint64_t digest_ = 0;
   std::size_t record_bytes_ = 0;
   std::size_t table_bytes_ = 0;
+  std::uint64_t weight_ = 0;
+  std::uint64_t discarded_weight_ = 0;
   std::vector<Removed> removed_;
   Leftovers leftovers_;
   std::unique_ptr<KeyspaceSnapshot> snapshot_;    // null: none is active
   mutable std::unique_ptr<KeyspaceScrub> scrub_;  // likewise
   TouchedKeys* touched_ = nullptr;
   KeyEvents* events_ = nullptr;
-  std::size_t database_ = 0;  // of the events
+  RemovalHistory* removals_ = nullptr;
+  std::size_t database_ = 0;  // for the events and the removals
   Undo* undo_ = nullptr;
   KeyUsage usage_;
 };

@@ -1,11 +1,12 @@
 // The bytes of a serialized state machine. Numbers are varints (codec.h).
 //
-//   state    = "SDKV" version:1 level? applied stamp shards? users? subscribers? parts? scripts?
-//              libraries? count session* keys others? digest:8
+//   state    = "SDKV" version:1 level? applied stamp shards? users? subscribers? removals? parts?
+//              scripts? libraries? count session* keys others? digest:8
 //   shards   = string                             ShardState::encode(); in version 3 alone, which
 //                                                 only a cluster of several groups writes
 //   users    = string                             acl::UserTable::encode(); from feature level 2 on
 //   subscribers = string                          SubscriberTable::encode(); from level 3 on
+//   removals = string                             RemovalHistory::encode(); from level 4 on
 //   keys     = count record*                      of the first database
 //   others   = count { number keys }*             of other databases
 //   parts    = count string*                      of the request that is half in the log
@@ -51,7 +52,8 @@ inline constexpr std::uint8_t kStateVersionWithShards = 3;
 
 inline void put_state_head(Index applied, WallTime stamp, std::uint32_t feature_level,
                            std::size_t parts, std::string& out, std::string_view shards = {},
-                           std::string_view users = {}, std::string_view subscribers = {}) {
+                           std::string_view users = {}, std::string_view subscribers = {},
+                           std::string_view removals = {}) {
   out.append(kStateMagic);
   const std::uint8_t version = feature_level == 0 ? kStateVersion : kStateVersionWithLevel;
   out.push_back(static_cast<char>(shards.empty() ? version : kStateVersionWithShards));
@@ -61,6 +63,7 @@ inline void put_state_head(Index applied, WallTime stamp, std::uint32_t feature_
   if (!shards.empty()) put_string(shards, out);
   if (!users.empty()) put_string(users, out);
   if (!subscribers.empty()) put_string(subscribers, out);
+  if (!removals.empty()) put_string(removals, out);
   if (feature_level > 0) put_varint(parts, out);
 }
 

@@ -24,21 +24,25 @@ class Allowance {
   static constexpr std::size_t kMostBytes = std::size_t{1} << 30;
 
   // `step` outlives it.
-  explicit Allowance(const Step& step) : step_(step) {}
+  explicit Allowance(const Step& step, std::size_t most_bytes = kMostBytes)
+      : step_(step), left_(most_bytes) {}
 
   void step() const { step_(); }
   // For a string of this size. False: that is too much.
   bool take(std::size_t size) {
     const std::size_t cost = sizeof(std::string) + size;
+    exceeded_ |= cost > left_;
     if (cost > left_) return false;
     left_ -= cost;
     step_over(size, step_);
     return true;
   }
+  bool exceeded() const { return exceeded_; }
 
  private:
   const Step& step_;
-  std::size_t left_ = kMostBytes;
+  std::size_t left_;
+  bool exceeded_ = false;
 };
 
 }  // namespace synchrodb::rdb

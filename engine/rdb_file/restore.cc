@@ -127,7 +127,7 @@ Restored restore(std::string_view dump, const RestoreOptions& options) {
   const std::optional<std::string_view> whole = rdb::without_end(dump, options.step, versions);
   if (!whole || whole->empty()) return {Fault::kNotADump};
   const std::uint64_t version = rdb::Input(dump.substr(whole->size())).little_endian(2);
-  rdb::Allowance allowance(options.step);
+  rdb::Allowance allowance(options.step, options.most_bytes);
   rdb::Input in(*whole, &allowance);
   EncodedValue read;
   read.dialect = dialect_of_dump(version);
@@ -138,7 +138,10 @@ Restored restore(std::string_view dump, const RestoreOptions& options) {
   if (newer_form && version <= rdb::kVersionOfRedis72) return {Fault::kBadData};
   if (newer_form && !current) return {Fault::kUnknownForm};
   ValueBuilder builder(in, read, options);
-  if (!read_value(in, read, builder)) return {newer_form ? Fault::kUnknownForm : Fault::kBadData};
+  const bool known = read_value(in, read, builder);
+  if (allowance.exceeded() && options.most_bytes < rdb::Allowance::kMostBytes)
+    return {Fault::kNoRoom};
+  if (!known) return {newer_form ? Fault::kUnknownForm : Fault::kBadData};
   if (read.obstacle == kOverGroupLimit) return {Fault::kTooManyGroups};
   if (!in.ok() || !in.at_end()) return {Fault::kBadData};
   if (current && !read.obstacle.empty()) return {Fault::kObstacle, read.obstacle};

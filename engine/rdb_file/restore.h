@@ -18,7 +18,8 @@ struct RestoreOptions {
   std::uint32_t feature_level = kFeatureLevel;
   std::int64_t now_ms = 0;  // fields that have expired by then are left out
   rdb::Step step = [] {};
-  WorkBudget* budget = nullptr;  // for pauses in work that has no steps
+  WorkBudget* budget = nullptr;                         // for pauses in work that has no steps
+  std::size_t most_bytes = rdb::Allowance::kMostBytes;  // that are unpacked
 };
 
 struct Restored {
@@ -29,6 +30,7 @@ struct Restored {
     kTooManyGroups,
     kUnknownForm,
     kObstacle,
+    kNoRoom,  // it needs more than `most_bytes`, which is less than any dump may have
   };
 
   Fault fault = Fault::kNone;

@@ -10,10 +10,12 @@
 namespace synchrodb {
 namespace {
 
-std::uint8_t flags_of(bool transaction, Waiting waiting, bool may_grow, bool restricted) {
+std::uint8_t flags_of(bool transaction, Waiting waiting, bool may_grow, bool restricted,
+                      bool has_ceiling) {
   return static_cast<std::uint8_t>(
       (transaction ? kTransactionFlag : 0) | static_cast<std::uint8_t>(waiting) << 1 |
-      (may_grow ? 0 : kNoGrowthFlag) | (restricted ? kRestrictedFlag : 0));
+      (may_grow ? 0 : kNoGrowthFlag) | (restricted ? kRestrictedFlag : 0) |
+      (has_ceiling ? kCeilingFlag : 0));
 }
 
 // Appends into room that has been counted, without a string's check for each byte.
@@ -51,8 +53,9 @@ template <class Out>
 void put_request(const Request& request, Out& out, WorkBudget* budget) {
   const bool restricted = !request.permissions.empty();
   put_head(request.kind, request.session, request.sequence,
-           flags_of(request.transaction, request.waiting, request.may_grow, restricted), out,
-           request.database);
+           flags_of(request.transaction, request.waiting, request.may_grow, restricted,
+                    request.ceiling != 0),
+           out, request.database);
   put_varint(request.commands.size(), out);
   for (const auto& argv : request.commands) put_arguments(argv, out, budget);
   put_varint(request.watched.size(), out);
@@ -61,13 +64,14 @@ void put_request(const Request& request, Out& out, WorkBudget* budget) {
     put_varint(watched.version, out);
   }
   if (restricted) put_string(request.permissions, out);
+  if (request.ceiling != 0) put_varint(request.ceiling, out);
 }
 
 // No fewer than its encoding has.
 std::size_t most_bytes_of(const Request& request) {
   constexpr std::size_t kCount = 5;
   constexpr std::size_t kNumber = 10;
-  std::size_t bytes = 3 + 2 * kNumber + 3 * kCount + request.permissions.size();
+  std::size_t bytes = 3 + 3 * kNumber + 3 * kCount + request.permissions.size();
   for (const auto& argv : request.commands) {
     bytes += kCount;
     for (const std::string& argument : argv) bytes += kCount + argument.size();
@@ -131,13 +135,29 @@ std::string encode_command(const std::vector<std::string>& argv, SessionId sessi
 void set_waiting(std::string& payload, Waiting waiting) {
   RequestHead head;
   char& flags = flags_in(payload, head);
-  flags = static_cast<char>(flags_of(head.transaction, waiting, head.may_grow, head.restricted));
+  flags = static_cast<char>(
+      flags_of(head.transaction, waiting, head.may_grow, head.restricted, head.has_ceiling));
 }
 
 void forbid_growth(std::string& payload) {
   RequestHead head;
   char& flags = flags_in(payload, head);
-  flags = static_cast<char>(flags_of(head.transaction, head.waiting, false, head.restricted));
+  flags = static_cast<char>(
+      flags_of(head.transaction, head.waiting, false, head.restricted, head.has_ceiling));
+}
+
+void set_ceiling(std::string& payload, std::uint64_t ceiling) {
+  RequestHead head;
+  char& flags = flags_in(payload, head);
+  ceiling = std::clamp<std::uint64_t>(ceiling, 1, kMaxCeiling);
+  if (head.has_ceiling) {  // only a leader's own counts
+    Request request = decode(payload).value();
+    request.ceiling = ceiling;
+    payload = encode(request);
+    return;
+  }
+  flags = static_cast<char>(flags | kCeilingFlag);
+  put_varint(ceiling, payload);
 }
 
 std::optional<RequestName> name_of(std::string_view payload) {
@@ -163,6 +183,7 @@ Result<Request> decode(std::string_view payload) {
   request.waiting = head.waiting;
   request.may_grow = head.may_grow;
   request.permissions = head.permissions;
+  request.ceiling = head.ceiling;
   return request;
 }
 

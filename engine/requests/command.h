@@ -5,6 +5,7 @@
 //   count { count { string } }     commands, each a list of arguments
 //   count { string version }       watched keys
 //   string                         permissions, if there is the flag 32
+//   ceiling                        if there is the flag 64
 // The upper half of the kind's byte is the database.
 #pragma once
 
@@ -42,7 +43,7 @@ enum class Waiting : std::uint8_t {
 };
 
 // A key under WATCH and the version that StateMachine::version_of (the read `SYNCHRODB.VERSIONS`)
-// gave for it.
+// gave for it, or its token (watch_token.h).
 struct WatchedKey {
   std::string key;
   std::uint64_t version = 0;
@@ -72,6 +73,9 @@ struct Request {
   // What its scripts may call, as acl::Permissions::text() has it. Empty: everything. A
   // transaction may have several lines: engine/acl/script_permissions.h.
   std::string permissions;
+  // Its leader sets this: the weight of the group's keys above which memory is full
+  // (engine/commands/growth_limit.h). 0: there is no such limit.
+  std::uint64_t ceiling = 0;
 
   bool operator==(const Request&) const = default;
 };
@@ -96,6 +100,8 @@ std::string encode(const Request& request);
 void set_waiting(std::string& payload, Waiting waiting);
 // Makes `may_grow` false in an encoded request, which executes commands.
 void forbid_growth(std::string& payload);
+// Sets `ceiling`, to more than 0, in an encoded request which executes commands and is well-formed.
+void set_ceiling(std::string& payload, std::uint64_t ceiling);
 
 // What a request is called in the log, under which it takes effect once.
 struct RequestName {

@@ -31,11 +31,13 @@ enum class InternalError : std::uint8_t {
   kReplyTooLarge,
   kWriteReplyTooLarge,  // the write was executed
   kReplyOverLimit,      // above kMaxReplyBytes
-  kReplyLeftOut,        // one of several replies, of which the earlier ones reach that limit
+  kReplyLeftOut,        // one of several replies, which has no room beside the others
   // Also what an older node answers to a newer command or to a shard operation.
   kUnknownCommand,
   // Also what an older node answers to a newer kind of request.
   kMalformedEntry,
+  kRequestTooHeavy,  // above the limits of growth_limit.h that hold without `maxmemory`
+  kReplyTooHeavy,    // above ReadContext::most_reply_weight, or above EntryReplies::kMaxHeld
 };
 
 struct InternalErrorText {
@@ -72,9 +74,14 @@ inline constexpr auto kInternalErrorTexts = std::to_array<InternalErrorText>({
      "ERR the reply would be larger than 1 GiB: ask for less at once"},
     {InternalError::kReplyLeftOut,
      "ERR the command was executed, but the replies of this request are larger than 1 GiB "
-     "together"},
+     "together",
+     "ERR the command was executed, but"},
     {InternalError::kUnknownCommand, "ERR unknown command", "ERR unknown command"},
     {InternalError::kMalformedEntry, "ERR malformed log entry"},
+    {InternalError::kRequestTooHeavy,
+     "OOM one pipeline, transaction or script may add at most 512 MiB: send less at once"},
+    {InternalError::kReplyTooHeavy,
+     "ERR the reply is too large for a script or a transaction: ask for less at once"},
 });
 
 constexpr std::string_view error_text(InternalError error) {

@@ -35,6 +35,15 @@ std::size_t bytes_in_turns(const Reply& reply, WorkBudget& budget) {
   return bytes;
 }
 
+std::size_t weight_in_turns(const Reply& reply, WorkBudget* budget) {
+  if (budget != nullptr) budget->worked_here(1);
+  if (!reply.has_elements()) return bytes_of(reply);
+  std::size_t weight = 0;
+  for (const Reply& element : reply.elements())
+    weight += kWeightOfReplyElement + weight_in_turns(element, budget);
+  return weight;
+}
+
 void discard_in_turns(Reply& reply, WorkBudget& budget) {
   if (!reply.has_elements()) return budget.worked_here(WorkBudget::units_of(bytes_of(reply)));
   for (std::vector<Reply> rest = std::move(reply).elements(); !rest.empty(); rest.pop_back()) {
@@ -61,6 +70,10 @@ bool outweighs(const Reply& reply, std::size_t elements) {
 
 std::size_t bytes_of(const Reply& reply, WorkBudget* budget) {
   return budget != nullptr && is_large(reply) ? bytes_in_turns(reply, *budget) : bytes_of(reply);
+}
+
+std::size_t weight_of(const Reply& reply, WorkBudget* budget) {
+  return weight_in_turns(reply, is_large(reply) ? budget : nullptr);
 }
 
 void discard(Reply& reply, WorkBudget* budget) {

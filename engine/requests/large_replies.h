@@ -21,6 +21,9 @@ inline bool is_large(const Reply& reply) {
 // The work of making what the reply contains: its bytes, or its elements.
 std::size_t units_within(const Reply& reply);
 std::size_t bytes_of(const Reply& reply, WorkBudget* budget);
+// Its bytes, and kWeightOfReplyElement for each element: about its memory, in every build alike.
+inline constexpr std::size_t kWeightOfReplyElement = 48;
+std::size_t weight_of(const Reply& reply, WorkBudget* budget);
 // Frees its elements; it is nil afterwards.
 void discard(Reply& reply, WorkBudget* budget);
 

@@ -18,6 +18,9 @@ inline constexpr int kDatabaseShift = 4;           // in the same byte as the ki
 inline constexpr std::uint8_t kWaitingFlags = 14;  // a Waiting, one bit up
 inline constexpr std::uint8_t kNoGrowthFlag = 16;
 inline constexpr std::uint8_t kRestrictedFlag = 32;
+inline constexpr std::uint8_t kCeilingFlag = 64;
+// No sum of a ceiling and a weight overflows.
+inline constexpr std::uint64_t kMaxCeiling = std::uint64_t{1} << 62;
 
 struct RequestHead {
   RequestKind kind = RequestKind::kExecute;
@@ -29,6 +32,8 @@ struct RequestHead {
   bool may_grow = true;
   bool restricted = false;
   std::string_view permissions;  // if so. They come last, and only read_request() finds them
+  bool has_ceiling = false;
+  std::uint64_t ceiling = 0;  // if so; it follows the permissions
 };
 
 inline bool read_head(ByteReader& in, RequestHead& head) {
@@ -45,8 +50,10 @@ inline bool read_head(ByteReader& in, RequestHead& head) {
   head.waiting = static_cast<Waiting>((flags & kWaitingFlags) >> 1);
   head.may_grow = (flags & kNoGrowthFlag) == 0;
   head.restricted = (flags & kRestrictedFlag) != 0;
-  return (flags & ~(kTransactionFlag | kWaitingFlags | kNoGrowthFlag | kRestrictedFlag)) == 0 &&
-         head.waiting <= Waiting::kOver && in.ok();
+  head.has_ceiling = (flags & kCeilingFlag) != 0;
+  constexpr int kKnownFlags =
+      kTransactionFlag | kWaitingFlags | kNoGrowthFlag | kRestrictedFlag | kCeilingFlag;
+  return (flags & ~kKnownFlags) == 0 && head.waiting <= Waiting::kOver && in.ok();
 }
 
 // Calls, in order: sink.command(count), sink.argument(view) count times ...; then
@@ -71,6 +78,7 @@ bool read_request(std::string_view payload, RequestHead& head, Sink& sink) {
     sink.watch(key, in.varint());
   }
   head.permissions = head.restricted ? in.string() : std::string_view();
+  head.ceiling = head.has_ceiling ? in.varint() : 0;
   if (!in.ok() || !in.at_end()) return false;
 
   // Meaningless combinations are malformed too: a request has one encoding.
@@ -83,6 +91,8 @@ bool read_request(std::string_view payload, RequestHead& head, Sink& sink) {
   if (head.waiting != Waiting::kNot && !alone) return false;
   if (!executes && !head.may_grow) return false;
   if (head.restricted && (!executes || head.permissions.empty())) return false;
+  if (head.has_ceiling && (!executes || head.ceiling == 0 || head.ceiling > kMaxCeiling))
+    return false;
   return true;
 }
 

@@ -20,7 +20,8 @@ bool is_pipeline(const Request& request) {
 
 bool asks_for_versions(const Request& request) {
   return !request.transaction && request.watched.empty() &&
-         equals_ignoring_case(request.commands[0][0], "synchrodb.versions");
+         (equals_ignoring_case(request.commands[0][0], "synchrodb.versions") ||
+          equals_ignoring_case(request.commands[0][0], "synchrodb.watch"));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "engine/command_table/command_table.h"
 #include "engine/keyspace/databases.h"
 #include "engine/placement/read_set.h"
+#include "engine/requests/watch_token.h"
 
 namespace synchrodb {
 namespace {
@@ -148,6 +149,14 @@ Outcome TwoPhaseCommit::prepare(GroupId group, const ShardOperation& locking,
                                 const std::vector<std::string_view>& keys) {
   Request request = one_command(shard_command(locking));
   request.commands[0].insert(request.commands[0].end(), keys.begin(), keys.end());
+  // Only a key's own group can compare it with its token. `keys` are sorted if there are tokens.
+  for (const WatchedKey& watched : request_.watched) {
+    if (!watch_token::is_token(watched.version) ||
+        !std::ranges::binary_search(keys, std::string_view(watched.key)))
+      continue;
+    request.watched.push_back(watched);
+    request.database = request_.database;
+  }
   GroupChannel& participant = groups_.channel(group);
   participants_.emplace_back(group, &participant);
   const Duration lock_timeout = may_turn_stale() ? kWatcherLockTimeout : groups_.lock_timeout;
@@ -157,7 +166,8 @@ Outcome TwoPhaseCommit::prepare(GroupId group, const ShardOperation& locking,
     if (std::optional<Outcome> stale = check_watch(group, attempt)) return abort(*std::move(stale));
     outcome = participant.execute(request, lock_timeout);
   }
-  if (outcomes::answered(outcome)) return outcome;
+  if (outcomes::answered(outcome))
+    return outcome.reply == Reply::nil_array() ? abort(std::move(outcome)) : std::move(outcome);
   // Nothing is decided, and the next attempt has a new session.
   if (outcome.error == InternalError::kSessionExpired)
     return abort(outcomes::of(Refusal{}.reply()));
@@ -211,10 +221,13 @@ std::optional<Outcome> TwoPhaseCommit::check_watch(GroupId first_unlocked, std::
   const WatchedKey& watched = request_.watched[attempt % request_.watched.size()];
   const GroupId owner = groups_.map.owner(hash_slot(watched.key));
   if (owner < first_unlocked) return std::nullopt;
-  Outcome seen = groups_.channel(owner).read(
-      one_command({"SYNCHRODB.VERSIONS", watched.key}, request_.database));
-  const Reply unchanged =
-      Reply::array({Reply::integer(static_cast<std::int64_t>(watched.version))});
+  // The token of an absent key changes with every entry, but its version stays 0.
+  const std::uint64_t expected = watch_token::was_absent(watched.version) ? 0 : watched.version;
+  const std::string command(watch_token::is_token(expected) ? watch_token::kCommand
+                                                            : "SYNCHRODB.VERSIONS");
+  Outcome seen =
+      groups_.channel(owner).read(one_command({command, watched.key}, request_.database));
+  const Reply unchanged = Reply::array({Reply::integer(static_cast<std::int64_t>(expected))});
   if (!outcomes::answered(seen) || seen.reply == unchanged) return std::nullopt;
   seen.set_reply(Reply::nil_array());
   return seen;

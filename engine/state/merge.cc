@@ -126,6 +126,7 @@ MergedGroups merge_groups(std::vector<StateMachine> groups, const std::vector<Gr
       move_keys(keys, one.databases.at(number), state->shards.self, holders);
     });
   }
+  one.databases.removals().restart(one.version());
   return merged;
 }
 

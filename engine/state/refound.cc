@@ -89,6 +89,7 @@ void refound_group(StateMachine& group, const Refounding& from, WorkBudget* budg
   state.applied = from.index;
   state.stamp = std::max(state.stamp, from.stamp);
   state.feature_level = std::max(state.feature_level, from.feature_level);
+  state.databases.removals().restart(state.version());
   shards.changed();
 }
 

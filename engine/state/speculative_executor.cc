@@ -65,6 +65,7 @@ SpeculativeExecutor::SpeculativeExecutor(const StateMachine& base)
   copies_.state_->subscribers = base_.subscribers;
   copies_.state_->budget = this;
   copies_.state_->guard = this;
+  copies_.state_->databases.removals().copy_swaps(base_.databases.removals());
   if (!base_.executing) return;
   ended_ = shard_ops::begins_with_operation(base_.views);
   note_sequence(*base_.executing);
@@ -159,10 +160,17 @@ std::optional<Reply> SpeculativeExecutor::take_request(const RequestHead& head) 
 std::optional<Reply> SpeculativeExecutor::run_on_copies(const RequestHead& head,
                                                         const Footprint& footprint) {
   StateMachine::State& state = *copies_.state_;
+  // A command that removed them would seem to add less here than it does in `base`.
+  state.databases.remove_expired(state.now_ms(), std::numeric_limits<std::size_t>::max());
   const std::size_t before = state.databases.memory_bytes();
   database_ = head.database;
   note_written(footprint);
-  std::optional<Reply> reply = attempt([&] { return state.run(head); });
+  std::optional<Reply> reply = attempt([&] {
+    state.replies.begin(true, 0);
+    Reply whole = state.run(head);
+    state.replies.complete(whole, this);
+    return whole;
+  });
   state.databases.tidy(std::numeric_limits<std::size_t>::max());  // what it deleted is not counted
   charge(std::max(state.databases.memory_bytes(), before) - before);
   charge_unshared();
@@ -297,7 +305,7 @@ bool SpeculativeExecutor::copy(std::string_view name) {
   charge(kBytesOfACopy + name.size());
   std::as_const(base_.databases).for_each([&](std::size_t number, const Keyspace& keys) {
     const Record* record = keys.find(key);
-    if (record == nullptr) return;
+    if (record == nullptr || is_past(record->expiry_ms, copies_.state_->now_ms())) return;
     const Value& value = record->value;
     // Of a large collection only the table of its pieces.
     charge(value.large() != nullptr ? value.size() / 16 : value.heap_bytes());
@@ -305,6 +313,7 @@ bool SpeculativeExecutor::copy(std::string_view name) {
     Undo* const undo = copies.note_old(nullptr);  // this is no write of a running script
     copies.insert(key, value, record->expiry_ms, record->version);
     copies.note_old(undo);
+    copies_.state_->growth.note_copied(Keyspace::weight_of(*record));
   });
   return true;
 }

@@ -29,6 +29,22 @@ const CommandSpec* find_in(const RequestViews& views, Predicate&& such) {
   return nullptr;
 }
 
+// A sink of read_request(). It sees every write at a leader, so it allocates nothing.
+struct AmplifierSearch {
+  bool at_name = false;
+  bool found = false;
+
+  void command(std::size_t) { at_name = !found; }
+  void argument(std::string_view word) {
+    if (!std::exchange(at_name, false)) return;
+    const CommandSpec* spec = find_command(word);
+    found =
+        spec != nullptr && spec->write != nullptr &&
+        ((spec->has(kAmplifies) && spec->has(kDenyOom)) || spec->group == CommandGroup::kScripting);
+  }
+  void watch(std::string_view, std::uint64_t) {}
+};
+
 // The first stamp that is past an expiry.
 WallTime instant_after_ms(std::int64_t expiry_ms) {
   if (expiry_ms >= kMaxNanos / kNanosPerMilli - 1) return WallTime{kMaxNanos};
@@ -50,7 +66,7 @@ StateMachine& StateMachine::operator=(StateMachine&& other) noexcept {
   return *this;
 }
 
-Reply StateMachine::apply(const Entry& entry, WorkBudget* budget) {
+Reply StateMachine::apply(const Entry& entry, WorkBudget* budget, bool reply_wanted) {
   State& state = *state_;
   state.budget = budget;
   SYNCHRODB_ASSERT(entry.index() == state.applied.next(),
@@ -64,7 +80,9 @@ Reply StateMachine::apply(const Entry& entry, WorkBudget* budget) {
   state.remove_expired();
   Reply reply;
   if (entry.kind() == EntryKind::kCommand) {
+    state.replies.begin(reply_wanted, state.sessions.reply_bytes());
     reply = apply_command(state, entry.payload());
+    state.replies.complete(reply, budget);
     state.views.clear();
     state.executing.reset();
   } else if (entry.kind() == EntryKind::kFeatureLevel) {
@@ -308,6 +326,13 @@ bool StateMachine::runs_scripts(std::string_view payload) const {
     return one.group == CommandGroup::kScripting;
   };
   return find_in(views, is_script) != nullptr;
+}
+
+bool StateMachine::needs_ceiling(std::string_view payload) const {
+  RequestHead head;
+  AmplifierSearch search;
+  return state_->feature_level >= kBoundedEntriesLevel && read_request(payload, head, search) &&
+         search.found;
 }
 
 }  // namespace synchrodb

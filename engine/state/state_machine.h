@@ -77,7 +77,9 @@ class StateMachine {
   // A request for keys that the group does not serve answers with a Refusal (placement/refusal.h).
   // With `budget`, a long command pauses now and then; until it is done nobody else may use the
   // keys, except through a SpeculativeExecutor.
-  Reply apply(const Entry& entry, WorkBudget* budget = nullptr);
+  // Unless `reply_wanted`, large replies are not built, and the result is only what the session
+  // keeps (data/entry_replies.h).
+  Reply apply(const Entry& entry, WorkBudget* budget = nullptr, bool reply_wanted = true);
   // Asks for the memory of the keys that these commands begin with, at once: lookups one by one
   // would wait for it one by one. To be called just before the entries of these payloads, at most
   // kPrefetchedAtOnce of them, are applied. Changes nothing.
@@ -126,8 +128,7 @@ class StateMachine {
   // What the last entry has given to the keys that it wrote: its index, until slots arrive.
   std::uint64_t version() const;
 
-  // For WATCH: changes whenever the key's value or expiry is written. Zero while the key does not
-  // exist (a key that was created and deleted again in between counts as unchanged).
+  // Changes whenever the key's value or expiry is written. Zero while the key does not exist.
   std::uint64_t version_of(std::string_view key, std::size_t database = 0) const;
 
   // Of a collection; 0 unless the key holds one of this type.
@@ -211,6 +212,9 @@ class StateMachine {
   bool may_need_memory(std::string_view payload) const;
   // Whether it runs scripts, of which nobody can tell that before.
   bool runs_scripts(std::string_view payload) const;
+  // Whether it should carry a ceiling (Request::ceiling): it may add far more than its own size,
+  // and the feature level allows it.
+  bool needs_ceiling(std::string_view payload) const;
 
  private:
   friend class SpeculativeExecutor;

@@ -15,10 +15,12 @@ namespace synchrodb {
 namespace {
 
 void put_head_of(const MachineState& state, std::string& out) {
-  put_state_head(state.applied, state.stamp, state.feature_level, state.parts.kept().size(), out,
-                 state.shards.in_use() ? state.shards.encode() : "",
-                 state.feature_level >= kUsersLevel ? state.users.encode() : "",
-                 state.feature_level >= kSubscribersLevel ? state.subscribers->encode() : "");
+  put_state_head(
+      state.applied, state.stamp, state.feature_level, state.parts.kept().size(), out,
+      state.shards.in_use() ? state.shards.encode() : "",
+      state.feature_level >= kUsersLevel ? state.users.encode() : "",
+      state.feature_level >= kSubscribersLevel ? state.subscribers->encode() : "",
+      state.feature_level >= kWatchAbsentLevel ? state.databases.removals().encode() : "");
 }
 
 }  // namespace

@@ -48,6 +48,11 @@ class Collection {
   // As if nothing were shared.
   virtual std::size_t heap_bytes() const = 0;
   std::size_t bytes_per_element() const { return heap_bytes() / std::max<std::size_t>(size(), 1); }
+  // What its strings take beyond their objects. It depends on their lengths alone.
+  virtual std::size_t string_bytes() const = 0;
+  // See Value::weight().
+  static constexpr std::size_t kWeightOfElement = 32;
+  std::size_t weight() const { return size() * kWeightOfElement + string_bytes(); }
   // Of the contents; kept by every change.
   virtual std::uint64_t hash() const = 0;
 

@@ -47,6 +47,7 @@ class LargeHash final : public Collection {
   std::unique_ptr<Collection> copy() const override { return std::make_unique<LargeHash>(*this); }
   std::size_t size() const override { return fields_.size(); }
   std::size_t heap_bytes() const override;
+  std::size_t string_bytes() const override { return string_bytes_; }
   std::uint64_t hash() const override { return hash_ + (expiries_ ? expiries_->hash() : 0); }
   std::int64_t first_expiry_ms() const override;
   std::int64_t last_expiry_ms() const override;

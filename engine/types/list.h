@@ -49,6 +49,7 @@ class LargeList final : public Collection {
   std::unique_ptr<Collection> copy() const override { return std::make_unique<LargeList>(*this); }
   std::size_t size() const override { return size_; }
   std::size_t heap_bytes() const override;
+  std::size_t string_bytes() const override { return string_bytes_; }
   std::uint64_t hash() const override;
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;

@@ -35,6 +35,7 @@ class LargeSet final : public Collection {
   std::unique_ptr<Collection> copy() const override { return std::make_unique<LargeSet>(*this); }
   std::size_t size() const override { return members_.size(); }
   std::size_t heap_bytes() const override;
+  std::size_t string_bytes() const override { return string_bytes_; }
   std::uint64_t hash() const override { return hash_; }
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;

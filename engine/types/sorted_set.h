@@ -88,6 +88,7 @@ class LargeSortedSet final : public Collection {
   }
   std::size_t size() const override { return order_.size(); }
   std::size_t heap_bytes() const override;
+  std::size_t string_bytes() const override { return string_bytes_; }
   std::uint64_t hash() const override { return hash_; }
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;

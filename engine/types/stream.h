@@ -74,6 +74,7 @@ class Stream final : public Collection {
   // What makes it up: itself, entries, groups, consumers, pending entries. Never zero.
   std::size_t size() const override { return 1 + entries_.size() + group_items_; }
   std::size_t heap_bytes() const override;
+  std::size_t string_bytes() const override { return string_bytes_; }
   std::uint64_t hash() const override;
   std::size_t put(std::size_t first, std::size_t limit, std::string& out) const override;
   bool restore_one(ByteReader& in) override;

@@ -79,6 +79,12 @@ class Value {
   }
   // Beyond the object itself.
   std::size_t heap_bytes() const;
+  // A rough size that follows from the contents alone, unlike heap_bytes(). Log entries are refused
+  // by it, so a change of the formula needs a feature level.
+  std::size_t weight() const {
+    if (is_text()) return text_.size();
+    return is_large() ? large_.held->weight() : packed_.bytes().size();
+  }
 
  private:
   static constexpr Text::Mark kLargeMark = Text::Mark::kSecond;

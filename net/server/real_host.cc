@@ -12,6 +12,7 @@
 #include "net/log/terminal.h"
 #include "net/random/system_random.h"
 #include "net/server/allocator.h"
+#include "net/server/usable_memory.h"
 
 namespace synchrodb::net {
 namespace {
@@ -45,6 +46,8 @@ void RealHost::describe(ServerFacts& facts) {
   facts.config_file = config_file_;
   facts.os = operating_system();
   facts.process_id = getpid();
+  static const std::size_t kUsableMemory = usable_memory_bytes();
+  facts.usable_memory_bytes = kUsableMemory;
   facts.io_uring_active = io_uring_active_;
 }
 

@@ -84,6 +84,7 @@ const std::vector<const CommandSpec*>& data_commands() {
   static const std::vector<const CommandSpec*> kRows = [] {
     std::vector<const CommandSpec*> rows;
     for (const CommandSpec& row : command_table()) {
+      if (row.name == "synchrodb.watch") continue;  // WATCH sends it, and its numbers are opaque
       if (row.subcommands.empty() && !row.has(kSession)) rows.push_back(&row);
       for (const CommandSpec& subcommand : row.subcommands) rows.push_back(&subcommand);
     }

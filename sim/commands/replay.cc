@@ -62,12 +62,16 @@ class Replay {
     std::string expected = {};  // the model's latest reply, for the message
     Listing listing = {};
     std::vector<std::set<std::uint64_t>> versions = {};  // that each watched key has had
+    bool sees_undone_writes = false;                     // a WATCH that began at kWatchAbsentLevel
   };
   struct Group {
     std::uint64_t keys = 0;  // as AppliedEntry's
     bool lingers = false;
     WallTime stamp;
+    std::uint32_t feature_level = 0;
   };
+  // Marks the version with which a key that is absent was written last.
+  static constexpr std::uint64_t kAbsentAfter = std::uint64_t{1} << 63;
 
   void violate(const char* property, const std::string& detail) {
     if (!violation_) violation_ = Violation{property, detail};
@@ -152,6 +156,9 @@ class Replay {
                         !was_denied_in_script(call.reply) && !is_per_group(call.commands[0]);
       progress_[call.number].done = !open && !progress_[call.number].last;
       if (open) unopened_.push_back(&call);
+      if (call.kind != CallKind::kWatch) continue;
+      for (const std::string& key : std::span(call.commands[0]).subspan(1))
+        last_versions_[{call.database, key}] = 0;
     }
     std::ranges::sort(unopened_, std::greater(),
                       [](const ClientCall* call) { return std::pair(call->floor, call->number); });
@@ -191,6 +198,7 @@ class Replay {
       for (auto& [sha, keys] : scripts_) keys &= ~(entry.keys & ~before);
     }
     group.stamp = entry.moment.stamp;
+    group.feature_level = entry.moment.feature_level;
     group.lingers = entry.lingers;
     for_each_key(before | entry.keys, [&](std::uint8_t database, std::size_t key, std::size_t) {
       moments_[key] = entry.moment;
@@ -334,7 +342,8 @@ class Replay {
   void execute_other(const Logged& logged, const Argv& argv, const std::optional<Reply>& reply,
                      const RequestHead& head) {
     if (find_command(argv[0]) == nullptr) return;
-    if (is_read(argv) || is_per_group(argv)) {
+    // A node loads the script of an EVAL_RO by itself.
+    if (is_read(argv) || is_per_group(argv) || argv[0] == "SCRIPT") {
       run_command(logged, argv, reply, head);
     } else if (const auto owed = std::ranges::find(given_back_, argv); owed != given_back_.end()) {
       given_back_.erase(owed);
@@ -391,6 +400,7 @@ class Replay {
       scripts_flushed_ = true;
       return Reply::ok();
     }
+    swapped_ |= name == "swapdb";
     Reply reply = model_.execute(argv, head);
     if (sharded_ && !reply.is_error() && (name == "eval" || name == "script|load"))
       scripts_[sha_of(argv[name == "eval" ? 1 : 2])] |= logged.entry.keys;
@@ -508,13 +518,42 @@ class Replay {
     const auto& versions = progress_[call.watch->number].versions;
     for (std::size_t i = 0; i < versions.size(); ++i) {
       const std::string& key = call.watch->commands[0][i + 1];
-      const bool changed = !versions[i].contains(model_.version_of(call.database, key));
+      const bool changed = !versions[i].contains(watched_version(*call.watch, key));
       SOMETIMES(changed, "a transaction met a watched key that had changed");
       // A group may remove expired fields later than the model does, which changes the version.
-      if (changed || (said_aborted && (versions[i].size() > 1 || lost_fields_.contains(key))))
-        return false;
+      // It knows only roughly which absent keys were written, and counts SWAPDB as a write to all.
+      const bool in_doubt = versions[i].size() > 1 || lost_fields_.contains(key) || swapped_ ||
+                            versions[i].lower_bound(kAbsentAfter) != versions[i].end();
+      if (changed || (said_aborted && in_doubt)) return false;
     }
     return true;
+  }
+
+  // The number by which this WATCH tells the states of a key apart.
+  std::uint64_t watched_version(const ClientCall& watch, const std::string& key) const {
+    const std::uint64_t version = model_.version_of(watch.database, key);
+    return version != 0 ? version : absent_version(watch, key);
+  }
+
+  // A key that is absent again after a write differs from one that has been absent all along.
+  std::uint64_t absent_version(const ClientCall& watch, const std::string& key) const {
+    if (!progress_[watch.number].sees_undone_writes) return kAbsentAfter;
+    return kAbsentAfter | last_versions_.at({watch.database, key});
+  }
+
+  void observe_watch(const ClientCall& watch) {
+    Progress& progress = progress_[watch.number];
+    const std::span<const std::string> keys = std::span(watch.commands[0]).subspan(1);
+    if (progress.versions.empty()) {
+      progress.sees_undone_writes = std::ranges::all_of(
+          groups_, [](const Group& group) { return group.feature_level >= kWatchAbsentLevel; });
+    }
+    progress.versions.resize(keys.size());
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      progress.versions[i].insert(watched_version(watch, keys[i]));
+      if (!model_.shows(watch.database, keys[i], moment_of({"GET", keys[i]})))
+        progress.versions[i].insert(absent_version(watch, keys[i]));
+    }
   }
 
   // ---- Calls that are in no log.
@@ -560,16 +599,13 @@ class Replay {
 
   // Shows the present state to the open calls.
   void observe() {
+    for (auto& [name, last] : last_versions_) {
+      if (const std::uint64_t version = model_.version_of(name.first, name.second)) last = version;
+    }
     for (const ClientCall* call : open_) {
       Progress& progress = progress_[call->number];
       if (call->kind == CallKind::kWatch) {
-        progress.versions.resize(call->commands[0].size() - 1);
-        for (std::size_t i = 0; i < progress.versions.size(); ++i) {
-          const std::string& key = call->commands[0][i + 1];
-          progress.versions[i].insert(model_.version_of(call->database, key));
-          if (!model_.shows(call->database, key, moment_of({"GET", key})))
-            progress.versions[i].insert(0);
-        }
+        observe_watch(*call);
       } else if (is_listing(*call)) {
         const WallTime latest = std::ranges::max(groups_, {}, &Group::stamp).stamp;
         progress.listing.observe(*call, model_, latest, lingers());
@@ -636,7 +672,10 @@ class Replay {
   std::map<std::size_t, Reply> taken_;            // by blocking calls
   std::vector<Argv> given_back_;                  // and not in a log yet
   std::map<std::string, std::uint64_t> scripts_;  // the keys for which each SHA-1 is owed
-  bool scripts_flushed_ = false;                  // a move may then leave scripts behind
+  // For each key that is ever watched, by database: the version that it had when it was last there.
+  std::map<std::pair<std::uint8_t, std::string>, std::uint64_t> last_versions_;
+  bool swapped_ = false;          // SWAPDB has run
+  bool scripts_flushed_ = false;  // a move may then leave scripts behind
 };
 
 }  // namespace

@@ -9,8 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from edge_support import ClientCase
 from support.case import Case, Server, main
-from support.resp import encode
-from support.wait import DEADLINE
+from support.resp import ReplyError, encode
+from support.wait import DEADLINE, wait_until
 
 MIB = 1 << 20
 # With two groups, the first has the one tag and the second the other.
@@ -52,14 +52,76 @@ class AddressLimit(Case):
             self.assertEqual(list(pool.map(count, range(24))), [[1, 2, 3]] * 24)
 
     def test_a_script_cannot_catch_a_failed_allocation(self):
+        server = limited(self, f"--as={700 * MIB}", "--maxmemory", "10gb").started()
+        client = server.client()
+        with self.assertRaises(ConnectionError):
+            client.call("EVAL", "local fits = pcall(redis.call, 'setrange', 'big', ARGV[1], 'x') "
+                        "return redis.call('set', 'fits', tostring(fits))", 0, 500 * MIB)
+        server.process.wait(DEADLINE)
+        self.assertIn("out of memory during a script", server.log())
+
+    def test_without_maxmemory_no_request_takes_more_than_the_process_may_have(self):
         server = limited(self, f"--as={700 * MIB}").started()
         client = server.client()
         client.call("SET", "big", "x" * 4 * MIB)
-        with self.assertRaises(ConnectionError):
-            client.call("EVAL", "local fits = pcall(redis.call, 'mget', unpack(ARGV)) "
-                        "return redis.call('set', 'fits', tostring(fits))", 0, *["big"] * 250)
-        server.process.wait(DEADLINE)
-        self.assertIn("out of memory during a script", server.log())
+        self.assertRegex(client.error("SETRANGE", "huge", 500 * MIB, "x"), "^OOM")
+        self.assertRegex(client.error(
+            "EVAL", "for i = 1, 200 do redis.pcall('copy', 'big', i) end", 0), "^OOM")
+        self.assertIn("too large for a script", client.error(
+            "EVAL", "return redis.call('mget', unpack(ARGV))", 0, *["big"] * 250))
+        self.assertEqual(client.call("EXISTS", "big", "huge", 1), 1)
+
+
+class OneEntry(Case):
+    @staticmethod
+    def replies_to(client, commands):
+        """As `pipeline`, with the text of an error in its place."""
+        client.send(b"".join(encode(*words) for words in commands))
+        replies = []
+        for _ in commands:
+            try:
+                replies.append(client.reply())
+            except ReplyError as error:
+                replies.append(str(error))
+        return replies
+
+    def test_copies_end_at_maxmemory_in_a_pipeline_and_undo_a_transaction(self):
+        for groups in (1, 2):
+            server = self.server("--maxmemory", "20mb", "--groups", groups)
+            wait_until(lambda server=server, groups=groups: all(
+                group["slots"] for group in
+                json.loads(server.cli("cluster", "groups", "--json"))["groups"][:groups]),
+                "each group has slots")
+            client = server.client()
+            client.call("SET", UPPER, "x" * 2 * MIB)
+            copies = [("COPY", UPPER, f"{UPPER}{number}") for number in range(40)]
+            aborted = self.replies_to(client, [("MULTI",), ("INCR", LOWER), *copies, ("EXEC",)])[-1]
+            self.assertRegex(aborted, "^EXECABORT .* OOM")
+            self.assertEqual(client.call("EXISTS", LOWER, UPPER + "0"), 0)
+
+            mixed = [words for copy in copies for words in (copy, ("DEL", LOWER))]
+            replies = self.replies_to(client, mixed)[::2]
+            self.assertIn(replies.count(1), range(6, 12))
+            self.assertRegex(replies[-1], "^OOM")
+
+    def test_followers_do_not_build_the_replies_of_a_transaction(self):
+        nodes = self.cluster(3, "--command-timeout-ms", 100_000)
+        leader = self.leader_of(nodes)
+        client = leader.client(timeout=120)
+        value = b"v" * MIB
+        client.call("HSET", "page", "body", value)
+        replies = client.pipeline([("MULTI",), *[("HGET", "page", "body")] * 150,
+                                   ("INCR", "views"), ("EXEC",)])[-1]
+        self.assertTrue(replies == [value] * 150 + [1])
+        client.pipeline([("MULTI",), *[("HVALS", "page")] * 600])
+        self.assertIn("too large for a script or a transaction", client.error("EXEC"))
+        client.call("SET", "last", 1)
+        for node in nodes:
+            if node is not leader:
+                reader = node.client()
+                reader.call("READONLY")
+                wait_until(lambda reader=reader: reader.call("GET", "last"), "it has caught up")
+                self.assertLess(node.peak_mib(), 150)
 
 
 class RepeatedValues(Case):

@@ -86,9 +86,12 @@ Reply restore(WriteContext& context, Args args) {
   const auto ttl = parse_integer(args[2]);
   if (!ttl) return errors::not_integer();
   if (*ttl < 0) return Reply::error("ERR Invalid TTL value, must be >= 0");
-  rdb_file::Restored restored = rdb_file::restore(
-      args[3],
-      {context.feature_level, context.now_ms, [&] { count_bulk_write(context); }, context.budget});
+  rdb_file::RestoreOptions options{context.feature_level, context.now_ms,
+                                   [&] { count_bulk_write(context); }, context.budget};
+  if (context.growth != nullptr) options.most_bytes = context.growth->room_for_value();
+  rdb_file::Restored restored = rdb_file::restore(args[3], options);
+  if (context.growth != nullptr && restored.fault == rdb_file::Restored::Fault::kNoRoom)
+    return context.growth->refuse_value();
   std::optional<Value>& value = restored.value;
   if (!value) return unreadable_dump(restored, args[3], context.feature_level);
   const auto expiry = *ttl == 0         ? kNoExpiry
@@ -112,7 +115,7 @@ constexpr CommandSpec kDumpRows[] = {
                 "Returns a serialized representation of the value stored at a key.", "2.6.0",
                 "O(N) in the size of the value", "nondeterministic_output"),
     command_row(CommandGroup::kGeneric, "restore", -4,
-                kWrite | kDenyOom | kKeyspaceCategory | kDangerousCategory,
+                kWrite | kDenyOom | kAmplifies | kKeyspaceCategory | kDangerousCategory,
                 {key_at(1, "OW update")}, &restore, 1,
                 "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
                 "Creates a key from the serialized representation of a value.", "2.6.0",

@@ -1,5 +1,5 @@
 // DEL UNLINK EXISTS TOUCH TYPE RENAME RENAMENX COPY MOVE DBSIZE FLUSHALL FLUSHDB SWAPDB
-// SYNCHRODB.VERSIONS SYNCHRODB.VALUE SYNCHRODB.REQUIRE
+// SYNCHRODB.VERSIONS SYNCHRODB.WATCH SYNCHRODB.VALUE SYNCHRODB.REQUIRE
 #include <algorithm>
 #include <array>
 
@@ -10,6 +10,7 @@
 #include "engine/keyspace/databases.h"
 #include "engine/keyspace/keys_ahead.h"
 #include "engine/requests/errors.h"
+#include "engine/requests/watch_token.h"
 
 namespace synchrodb::commands {
 namespace {
@@ -93,6 +94,18 @@ Reply versions(const ReadContext& context, Args args) {
     const Record* record = context.peek(key);
     found.push_back(
         Reply::integer(record != nullptr ? static_cast<std::int64_t>(record->version) : 0));
+  }
+  return Reply::array(std::move(found));
+}
+
+Reply watch_tokens(const ReadContext& context, Args args) {
+  std::vector<Reply> found;
+  for (const std::string_view key : args.subspan(1)) {
+    const Record* record = context.peek(key);
+    const std::uint64_t token = record != nullptr
+                                    ? watch_token::of_present_key(record->version, context.swaps)
+                                    : watch_token::of_absent_key(context.version);
+    found.push_back(Reply::integer(static_cast<std::int64_t>(token)));
   }
   return Reply::array(std::move(found));
 }
@@ -186,7 +199,7 @@ Reply swapdb(WriteContext& context, Args args) {
   if (context.databases == nullptr) {
     return Reply::error("ERR a script cannot reach another database");
   }
-  if (numbers[0] != numbers[1]) context.databases->swap(numbers[0], numbers[1]);
+  if (numbers[0] != numbers[1]) context.databases->swap(numbers[0], numbers[1], context.version);
   return Reply::ok();
 }
 
@@ -219,7 +232,8 @@ std::string_view destination_of_swapdb(Args) {
 }
 
 constexpr CommandSpec kKeyRows[] = {
-    command_row(CommandGroup::kGeneric, "copy", -3, kWrite | kDenyOom | kKeyspaceCategory,
+    command_row(CommandGroup::kGeneric, "copy", -3,
+                kWrite | kDenyOom | kAmplifies | kKeyspaceCategory,
                 {key_at(1, "RO access"), key_at(2, "OW update")}, &copy, 0,
                 "source destination [DB destination-db] [REPLACE]",
                 "Copies the value of a key to a new key.", "6.2.0", "O(N) in the size of the value")
@@ -280,7 +294,13 @@ constexpr CommandSpec kKeyRows[] = {
     command_row(CommandGroup::kTransactions, "synchrodb.versions", -2, kRead | kFast | kKeyByKey,
                 {keys_from(1, "RO")}, &versions, 0, "key [key ...]",
                 "Returns for each key the index of the log entry that wrote it last; 0 if it "
-                "doesn't exist. WATCH rests on it.",
+                "doesn't exist.",
+                "", "O(N) in the number of keys"),
+    command_row(CommandGroup::kTransactions, "synchrodb.watch", -2,
+                kRead | kFast | kKeyByKey | kNodeLocal, {keys_from(1, "RO")}, &watch_tokens,
+                kWatchAbsentLevel, "key [key ...]",
+                "Returns for each key a number by which a transaction can tell whether the key has "
+                "been written since. WATCH rests on it.",
                 "", "O(N) in the number of keys"),
     command_row(CommandGroup::kGeneric, "touch", -2, kRead | kFast | kKeyspaceCategory | kKeyByKey,
                 {keys_from(1, "RO")}, &touch, 0, "key [key ...]",

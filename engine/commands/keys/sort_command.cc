@@ -237,7 +237,14 @@ Reply sort(WriteContext& context, Args args) {
   Sorting sorting;
   if (auto error = parse(args, true, sorting)) return std::move(*error);
   std::vector<Reply> found;
-  if (auto error = run(context.reading(), args, sorting, found)) return std::move(*error);
+  ReadContext reading = context.reading();
+  // What is stored is in memory twice for a moment.
+  if (context.growth != nullptr) reading.most_reply_weight = context.growth->room_for_value() / 2;
+  if (auto error = run(reading, args, sorting, found)) {
+    const bool too_heavy = internal_error_in(*error) == InternalError::kReplyTooHeavy;
+    return too_heavy && context.growth != nullptr ? context.growth->refuse_value()
+                                                  : std::move(*error);
+  }
   if (!sorting.store) return Reply::array(std::move(found));
   Value kept = Value::empty(Type::kList);
   for (const Reply& element : found) {
@@ -275,7 +282,7 @@ void add_sort_destination(Args args, std::vector<KeyUse>& found) {
 constexpr CommandSpec kSortRows[] = {
     command_row(
         CommandGroup::kGeneric, "sort", -2,
-        kWrite | kDenyOom | kMayStore | kDangerousCategory | kSortableCategories,
+        kWrite | kDenyOom | kAmplifies | kMayStore | kDangerousCategory | kSortableCategories,
         {key_at(1, "RO access"), unknown_keys("RO access"), unknown_keys("OW update")},
         {&sort_ro, &sort}, 1,
         "key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] "

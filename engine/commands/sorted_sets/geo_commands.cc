@@ -196,7 +196,7 @@ constexpr CommandSpec kGeoRows[] = {
                 "Returns the longitude and latitude of members from a geospatial index.", "3.2.0",
                 "O(N) where N is the number of members requested."),
     command_row(
-        CommandGroup::kGeo, "georadius", -6, kWrite | kDenyOom | kMayStore,
+        CommandGroup::kGeo, "georadius", -6, kWrite | kDenyOom | kAmplifies | kMayStore,
         {key_at(1, "RO access"), key_after("STORE", 6, "OW update"),
          key_after("STOREDIST", 6, "OW update")},
         {&georadius_ro, &georadius}, 1,
@@ -217,7 +217,7 @@ constexpr CommandSpec kGeoRows[] = {
         "O(N+log(M)) where N is the number of elements inside the bounding box of the circular "
         "area delimited by center and radius and M is the number of items inside the index."),
     command_row(
-        CommandGroup::kGeo, "georadiusbymember", -5, kWrite | kDenyOom | kMayStore,
+        CommandGroup::kGeo, "georadiusbymember", -5, kWrite | kDenyOom | kAmplifies | kMayStore,
         {key_at(1, "RO access"), key_after("STORE", 5, "OW update"),
          key_after("STOREDIST", 5, "OW update")},
         {&georadiusbymember_ro, &georadiusbymember}, 1,
@@ -247,7 +247,7 @@ constexpr CommandSpec kGeoRows[] = {
         "O(N+log(M)) where N is the number of elements in the grid-aligned bounding box area "
         "around the shape provided as the filter and M is the number of items inside the shape"),
     command_row(
-        CommandGroup::kGeo, "geosearchstore", -8, kWrite | kDenyOom,
+        CommandGroup::kGeo, "geosearchstore", -8, kWrite | kDenyOom | kAmplifies,
         {key_at(1, "OW update"), key_at(2, "RO access")}, &geosearchstore, 1,
         "destination source <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius "
         "<M | KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count "

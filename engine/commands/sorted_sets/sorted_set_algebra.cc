@@ -287,7 +287,7 @@ constexpr CommandSpec kSortedSetAlgebraRows[] = {
                 "6.2.0",
                 "O(L + (N-K)log(N)) worst case where L is the total number of elements in all the "
                 "sets, N is the size of the first set, and K is the size of the result set"),
-    command_row(CommandGroup::kSortedSet, "zdiffstore", -4, kWrite | kDenyOom,
+    command_row(CommandGroup::kSortedSet, "zdiffstore", -4, kWrite | kDenyOom | kAmplifies,
                 {key_at(1, "OW update"), keys_counted_at(2, "RO access")}, &zdiffstore, 1,
                 "destination numkeys key [key ...]",
                 "Subtracts multiple sorted sets and stores the resulting sorted set in a new key.",
@@ -308,7 +308,7 @@ constexpr CommandSpec kSortedSetAlgebraRows[] = {
         "Intersects multiple sorted sets and returns the cardinality of the result.", "7.0.0",
         "O(N*K) worst case with N being the smallest input sorted set, K being the number of input "
         "sorted sets"),
-    command_row(CommandGroup::kSortedSet, "zinterstore", -4, kWrite | kDenyOom,
+    command_row(CommandGroup::kSortedSet, "zinterstore", -4, kWrite | kDenyOom | kAmplifies,
                 {key_at(1, "OW update"), keys_counted_at(2, "RO access")}, &zinterstore, 1,
                 "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE SUM | "
                 "MIN | MAX]",
@@ -324,7 +324,7 @@ constexpr CommandSpec kSortedSetAlgebraRows[] = {
                 "Adds multiple sorted sets.", "6.2.0",
                 "O(N)+O(M*log(M)) with N being the sum of the sizes of the input sorted sets, and "
                 "M being the number of elements in the resulting sorted set"),
-    command_row(CommandGroup::kSortedSet, "zunionstore", -4, kWrite | kDenyOom,
+    command_row(CommandGroup::kSortedSet, "zunionstore", -4, kWrite | kDenyOom | kAmplifies,
                 {key_at(1, "OW update"), keys_counted_at(2, "RO access")}, &zunionstore, 1,
                 "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE SUM | "
                 "MIN | MAX]",

@@ -208,7 +208,7 @@ constexpr CommandSpec kSortedSetRangeRows[] = {
                 "O(log(N)+M) with N being the number of elements in the sorted set and M the "
                 "number of elements being returned. If M is constant (e.g. always asking for the "
                 "first 10 elements with LIMIT), you can consider it O(log(N))"),
-    command_row(CommandGroup::kSortedSet, "zrangestore", -5, kWrite | kDenyOom,
+    command_row(CommandGroup::kSortedSet, "zrangestore", -5, kWrite | kDenyOom | kAmplifies,
                 {key_at(1, "OW update"), key_at(2, "RO access")}, &zrangestore, 1,
                 "dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]",
                 "Stores a range of members from sorted set into another key.", "6.2.0",

@@ -266,7 +266,7 @@ constexpr CommandSpec kStreamGroupRows[] = {
         &xpending, 1, "key group [[IDLE min-idle-time] start end count [consumer]]",
         "Returns the information and entries from a stream consumer group's pending entries list.",
         "5.0.0", "O(N) with N being the number of elements returned", "nondeterministic_output"),
-    command_row(CommandGroup::kStream, "xreadgroup", -7, kWrite | kBlockOption,
+    command_row(CommandGroup::kStream, "xreadgroup", -7, kWrite | kAmplifies | kBlockOption,
                 {keys_after_streams(4, "RO access")}, &xreadgroup, 1,
                 "GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key "
                 "...] id [id ...]",

@@ -117,6 +117,7 @@ Reply setbit(WriteContext& context, Args args) {
   const auto old = byte < text.size() ? static_cast<unsigned char>(text[byte]) : 0u;
   const unsigned mask = 0x80u >> (*offset % 8);
   const char fresh = static_cast<char>(on ? old | mask : old & ~mask);
+  if (!context.may_lengthen(record, byte + 1)) return context.growth->refusal();
   if (record == nullptr) record = &context.keys.insert(key, "", kNoExpiry, context.version);
   context.lengthen(*record, byte + 1);
   context.keys.overwrite(*record, byte, {&fresh, 1}, context.version);
@@ -213,7 +214,7 @@ Reply bitop(WriteContext& context, Args args) {
 constexpr CommandSpec kBitRows[] = {
     command_row(CommandGroup::kBitmap, "bitcount", -2, kRead, {key_at(1, "RO access")}, &bitcount,
                 1, "key [start end [BYTE | BIT]]", "Counts set bits in a string.", "2.6.0", "O(N)"),
-    command_row(CommandGroup::kBitmap, "bitop", -4, kWrite | kDenyOom,
+    command_row(CommandGroup::kBitmap, "bitop", -4, kWrite | kDenyOom | kAmplifies,
                 {key_at(2, "OW update"), keys_from(3, "RO access")}, &bitop, 1,
                 "operation destkey key [key ...]", "Performs bitwise operations between strings.",
                 "2.6.0", "O(N)"),
@@ -224,7 +225,7 @@ constexpr CommandSpec kBitRows[] = {
                 &getbit, 1, "key offset",
                 "Returns the bit value at offset in the string value stored at key.", "2.2.0",
                 "O(1)"),
-    command_row(CommandGroup::kBitmap, "setbit", 4, kWrite | kDenyOom,
+    command_row(CommandGroup::kBitmap, "setbit", 4, kWrite | kDenyOom | kAmplifies,
                 {key_at(1, "RW access update")}, &setbit, 1, "key offset value",
                 "Sets or clears the bit at offset in the string value stored at key.", "2.2.0",
                 "O(1)"),

@@ -173,6 +173,7 @@ Reply bitfield(WriteContext& context, Args args) {
   const KeyRef key(args[1]);
   Record* record = context.find(key);
   if (!suits(record, Type::kString)) return errors::wrong_type();
+  if (!context.may_lengthen(record, end)) return context.growth->refusal();
   // The string grows even if an operation fails.
   if (record == nullptr) record = &context.keys.insert(key, "", kNoExpiry, context.version);
   const bool grows = record->value.text().size() < end;
@@ -212,7 +213,7 @@ void refine_bitfield_access(Args args, std::vector<KeyUse>& found) {
 }
 
 constexpr CommandSpec kBitfieldRows[] = {
-    command_row(CommandGroup::kBitmap, "bitfield", -2, kWrite | kDenyOom,
+    command_row(CommandGroup::kBitmap, "bitfield", -2, kWrite | kDenyOom | kAmplifies,
                 {key_at(1, "RW access update variable_flags")}, &bitfield, 1,
                 "key [GET encoding offset | [OVERFLOW WRAP | SAT | FAIL] <SET encoding offset "
                 "value | INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW WRAP | "

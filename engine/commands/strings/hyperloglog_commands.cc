@@ -109,7 +109,7 @@ constexpr CommandSpec kHyperloglogRows[] = {
         "O(1) with a very small average constant time when called with a single key. O(N) with N "
         "being the number of keys, and much bigger constant times, when called with multiple "
         "keys."),
-    command_row(CommandGroup::kHyperLogLog, "pfmerge", -2, kWrite | kDenyOom,
+    command_row(CommandGroup::kHyperLogLog, "pfmerge", -2, kWrite | kDenyOom | kAmplifies,
                 {key_at(1, "RW access insert"), keys_from(2, "RO access")}, &pfmerge, 1,
                 "destkey [sourcekey [sourcekey ...]]",
                 "Merges one or more HyperLogLog values into a single key.", "2.8.9",

@@ -153,6 +153,7 @@ Reply setrange(WriteContext& context, Args args) {
   if (bytes.empty()) return Reply::integer(static_cast<std::int64_t>(size));
   const auto at = static_cast<std::size_t>(*offset);
   if (too_long(at, bytes.size())) return errors::string_too_long();
+  if (!context.may_lengthen(record, at + bytes.size())) return context.growth->refusal();
   if (record == nullptr) record = &context.keys.insert(key, "", kNoExpiry, context.version);
   context.lengthen(*record, at + bytes.size());
   context.keys.overwrite(*record, at, bytes, context.version);
@@ -204,8 +205,8 @@ constexpr CommandSpec kStringRows[] = {
     command_row(CommandGroup::kString, "setnx", 3, kWrite | kFast | kDenyOom,
                 {key_at(1, "OW insert")}, &setnx, 0, "key value",
                 "Set the string value of a key only when the key doesn't exist.", "1.0.0", "O(1)"),
-    command_row(CommandGroup::kString, "setrange", 4, kWrite | kDenyOom, {key_at(1, "RW update")},
-                &setrange, 0, "key offset value",
+    command_row(CommandGroup::kString, "setrange", 4, kWrite | kDenyOom | kAmplifies,
+                {key_at(1, "RW update")}, &setrange, 0, "key offset value",
                 "Overwrites a part of a string value with another by an offset. Creates the key if "
                 "it doesn't exist.",
                 "2.2.0", "O(N) in the length of the new part"),

@@ -24,6 +24,7 @@ class Evictor {
       : env_(env), protocol_(protocol), state_(state), applier_(applier) {}
 
   void set_policy(EvictionPolicy policy) { policy_ = policy; }
+  bool evicts() const { return policy_ != EvictionPolicy::kNone; }
 
   // In each turn of the replica, between commands.
   void take_turn(const Now& now);

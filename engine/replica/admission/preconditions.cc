@@ -5,6 +5,7 @@
 
 #include "engine/base/hash_slot.h"
 #include "engine/command_table/routing.h"
+#include "engine/keyspace/databases.h"
 #include "engine/placement/shard_operation.h"
 #include "engine/placement/shard_state.h"
 #include "engine/replica/clients/client_replies.h"
@@ -52,6 +53,10 @@ std::optional<ClientReply> Preconditions::check_write(AcceptedRequest& write) co
   if (write.of == RequestClass::kPlan && has_stale_voters(payload)) {
     return refused(std::string(error_text(InternalError::kStaleInitialVoters)), false);
   }
+  if (applier_.max_memory() > 0 && state_.needs_ceiling(payload)) {
+    set_ceiling(payload, ceiling());
+    if (payload.size() > kMaxRequestBytes) return refused("the request is too large", false);
+  }
   return std::nullopt;
 }
 
@@ -68,6 +73,18 @@ std::optional<ClientReply> Preconditions::check_blocking(const std::string& payl
 bool Preconditions::memory_is_full() const {
   const bool full = applier_.exceeds_max_memory() && !evictor_.can_make_room();
   return (buggify_.buggify("replica.memory-full") || full) && leads();
+}
+
+// Translates the memory limit, which is this node's, into the weight of the keys, which is the same
+// on all replicas. The entries ahead in the log count towards it once they are applied. A cache
+// gets more slack, because its writes do not wait for eviction.
+std::uint64_t Preconditions::ceiling() const {
+  constexpr std::uint64_t kSlack = std::uint64_t{1} << 20;
+  constexpr std::uint64_t kSlackOfCache = std::uint64_t{32} << 20;
+  const std::uint64_t limit = applier_.max_memory();
+  const std::uint64_t slack = evictor_.evicts() ? std::max(kSlackOfCache, limit / 8) : kSlack;
+  const std::uint64_t sum = state_.keys().weight() + limit + slack;
+  return sum - std::min<std::uint64_t>(sum, state_.memory_bytes());
 }
 
 // The client tries again after a pause.

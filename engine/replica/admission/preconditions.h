@@ -29,7 +29,7 @@ class Preconditions {
         feature_level_(feature_level) {}
 
   // Nothing: the write may be proposed. While memory is full, its scripts are forbidden to use
-  // more.
+  // more. A write that may add far more than its size gets a ceiling.
   std::optional<ClientReply> check_write(AcceptedRequest& write) const;
   // The same for a blocking command.
   std::optional<ClientReply> check_blocking(const std::string& payload) const;
@@ -42,6 +42,7 @@ class Preconditions {
  private:
   bool leads() const { return protocol_.status().role == Role::kLeader; }
   bool memory_is_full() const;
+  std::uint64_t ceiling() const;
   bool outruns_eviction(const std::string& payload) const;
   std::string_view feature_gated(const std::string& payload) const;
   ClientReply refuse_feature_gated(std::string_view command) const;

@@ -109,7 +109,9 @@ void Applier::apply(const Entry& entry) {
   early_replies_.reset();
   state_.listen(clients_.blocked.listener());
   begun_term_ = entry.term();
-  Reply reply = state_.apply(entry, &budget_);
+  const bool reply_wanted = clients_.writes.waiting_for({entry.term(), entry.index()}) != nullptr ||
+                            early_replies_.has_answered(entry.index());
+  Reply reply = state_.apply(entry, &budget_, reply_wanted);
   applied_term_ = entry.term();
   env_.observer.on_applied(group_, entry, state_.digest());
   early_replies_.confirm(entry.index(), reply);

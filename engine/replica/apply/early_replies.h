@@ -34,6 +34,8 @@ class EarlyReplies {
     shown_ = published_ = {};
     unconfirmed_.clear();
   }
+  // Whether the entry was answered early, so that confirm() needs its whole reply.
+  bool has_answered(Index index) const { return unconfirmed_.contains(index); }
   // Of every applied entry. Asserts that an early reply was the same.
   void confirm(Index index, const Reply& reply);
 

@@ -12,6 +12,7 @@
 #include "engine/keyspace/undo.h"
 #include "engine/requests/errors.h"
 #include "engine/scripting/catalog/script_flags.h"
+#include "engine/scripting/runtime/run.h"
 
 namespace synchrodb {
 namespace {
@@ -54,6 +55,13 @@ std::optional<Reply> refusal(const CommandSpec* command, Args argv, std::uint32_
 
 Reply read_only() {
   return Reply::error("ERR Write commands are not allowed from read-only scripts.");
+}
+
+// A reply that Lua's memory could not hold is not built in the first place.
+ReadContext for_script(ReadContext context) {
+  if (context.feature_level >= kBoundedEntriesLevel)
+    context.most_reply_weight = 2 * ScriptRun::kMaxBytesOutside;
+  return context;
 }
 
 // The commands that the script's user may call.
@@ -106,24 +114,42 @@ class WritingCommands final : public PermittedCommands {
     context.budget = &budget;
     context.databases = nullptr;  // nor does it know what happens in another one
     context.entropy = ++context_.entropy;
-    if (command->write == nullptr) return command->read(context.reading(), argv);
+    if (command->write == nullptr) return command->read(for_script(context.reading()), argv);
     if (!may_write_) return read_only();
     if (command->has(kDenyOom) && !may_grow_) return error_reply(InternalError::kOutOfMemory);
     may_grow_ = true;  // as in Redis: a script that has written is not stopped half way
-    return command->write(context, argv);
+    if (context.growth == nullptr) return command->write(context, argv);
+    return write_within_limit(*command, context, argv);
   }
 
+  // Whether the script has ended for want of memory.
+  bool outgrew_limit() const { return outgrew_limit_; }
+
  private:
+  // A refusal ends the script and undoes its writes, so that it is never left half done.
+  Reply write_within_limit(const CommandSpec& command, WriteContext& context, Args argv) {
+    GrowthLimit& growth = *context.growth;
+    const std::size_t refusals = growth.refusals();
+    Reply reply = growth.admits(command) ? command.write(context, argv) : growth.refusal();
+    if (growth.refusals() > refusals) {
+      outgrew_limit_ = true;
+      ScriptRun::current()->end(ScriptRun::End::kMemory);
+    }
+    if (command.has(kAmplifies)) growth.free_garbage(context.budget);
+    return reply;
+  }
+
   WriteContext& context_;
   bool may_write_;
   bool may_grow_;
+  bool outgrew_limit_ = false;
 };
 
 class ReadingCommands final : public PermittedCommands {
  public:
   explicit ReadingCommands(const ReadContext& context)
       : PermittedCommands(context.find_command, context.feature_level, context.permissions),
-        context_(context) {}
+        context_(for_script(context)) {}
 
   Reply call(Args argv, WorkBudget& budget) override {
     if (equals_ignoring_case(argv[0], "time")) {
@@ -163,13 +189,21 @@ Reply run_script(WriteContext& context, ScriptCall call, std::uint8_t flags) {
   WritingCommands commands(context, flags);
   Undo undo(context.keys);
   const std::size_t published = context.published->size();
+  GrowthLimit* const growth = context.growth;
+  const std::uint64_t ceiling = growth != nullptr ? growth->ceiling() : 0;
+  if (ceiling != 0) {  // a script is one command, and may overshoot as one
+    growth->set_ceiling(ceiling + GrowthLimit::kMaxOvershoot);
+    if ((flags & kAllowOom) != 0) growth->relax();
+  }
   ScriptResult result = Interpreter::Lease(context.budget)->run(call, commands, context.budget);
   if (!result.within_bounds) {
     undo.apply(context.version, context.budget);
     context.published->resize(published);
   }
   undo.forget(context.budget);
-  return std::move(result.reply);
+  if (growth == nullptr) return std::move(result.reply);
+  growth->set_ceiling(ceiling);
+  return commands.outgrew_limit() ? growth->refusal() : std::move(result.reply);
 }
 
 Reply run_script(const ReadContext& context, ScriptCall call) {

@@ -15,6 +15,7 @@
 #include "engine/server/admin/placement_administration.h"
 #include "engine/server/admin/refusal.h"
 #include "engine/server/admin/shard_administration.h"
+#include "engine/server/host/default_memory_limit.h"
 
 namespace synchrodb {
 namespace {
@@ -223,12 +224,15 @@ std::vector<std::size_t> shares_of(const ServerParts& parts, std::size_t limit,
 void share_out_memory(const ServerParts& parts) {
   const auto limit = static_cast<std::size_t>(parts.options().limits.maxmemory_bytes);
   const EvictionPolicy policy = parts.options().limits.maxmemory_policy;
-  parts.node.set_initial_max_memory(limit, policy);
+  ServerFacts facts;
+  parts.host.describe(facts);
+  const std::size_t in_force = limit > 0 ? limit : default_memory_limit(facts.usable_memory_bytes);
+  parts.node.set_initial_max_memory(in_force, policy);
   ClusterView& view = parts.node.view();
   std::vector<std::size_t> evictable(parts.node.replicas().size());
   for (std::size_t i = 0; i < evictable.size() && policy != EvictionPolicy::kNone; ++i)
     evictable[i] = evictable_bytes(parts.node.replicas()[i]->state_machine(), policy);
-  const std::vector<std::size_t> shares = shares_of(parts, limit, evictable);
+  const std::vector<std::size_t> shares = shares_of(parts, in_force, evictable);
   std::map<GroupId, ClusterView::GroupMemory> groups;
   for (std::size_t i = 0; i < shares.size(); ++i) {
     Replica& replica = *parts.node.replicas()[i];

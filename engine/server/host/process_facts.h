@@ -20,6 +20,7 @@ struct ServerFacts {
   std::uint16_t port = 0;  // RESP
   Instant started;
   std::size_t max_clients = 0;
+  std::size_t usable_memory_bytes = 0;  // that the process may take; 0: unknown
   bool io_uring_active = false;
 };
 

@@ -151,7 +151,8 @@ constexpr std::array kRows{
                .field = at<&S::limits, &LimitSettings::maxmemory_bytes>,
                .runtime = true,
                .example = "100mb",
-               .help = "memory of the data beyond which maxmemory-policy applies; 0: no limit"},
+               .help = "memory of the data beyond which maxmemory-policy applies; 0: what the "
+                       "machine can spare"},
     OptionSpec{
         .name = "maxmemory-policy",
         .group = kLimits,

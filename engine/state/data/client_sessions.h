@@ -51,6 +51,8 @@ class ClientSessions {
 
   std::size_t size() const { return sessions_.size(); }
   std::size_t limit() const { return limit_; }
+  // The size of all replies that are kept, which is the same on every replica.
+  std::size_t reply_bytes() const { return reply_bytes_; }
   // A sum over the sessions of a hash of each.
   std::uint64_t digest() const { return digest_; }
 

@@ -8,7 +8,6 @@
 #include "consensus/assert.h"
 #include "consensus/defects.h"
 #include "consensus/hash.h"
-#include "engine/acl/script_permissions.h"
 #include "engine/command_table/awaited.h"
 #include "engine/command_table/named_values.h"
 #include "engine/command_table/routing.h"
@@ -16,6 +15,7 @@
 #include "engine/requests/errors.h"
 #include "engine/requests/large_replies.h"
 #include "engine/requests/reply_limit.h"
+#include "engine/state/data/run_all.h"
 
 namespace synchrodb {
 namespace {
@@ -23,16 +23,6 @@ namespace {
 // Removals of expired keys, and again of expired fields, by one entry, so that a mass expiry does
 // not hold up the node; whoever looks one up sees that it has expired all the same.
 const SizeKnob kMaxRemovalsPerEntry{"expired-keys-per-entry", 1000, 1};
-
-// The key that a command begins with, if it does.
-std::optional<std::string_view> first_key(Args args) {
-  if (args.size() < 2) return std::nullopt;
-  const CommandSpec* command = find_command(args[0]);
-  if (command == nullptr) return std::nullopt;
-  if (command->first_key == 1) return args[1];
-  const bool script = command->group == CommandGroup::kScripting && command->key_count_at == 2;
-  return script && args.size() > 3 && args[2] != "0" ? std::optional(args[3]) : std::nullopt;
-}
 
 // That of a request's first command, if it is in the first database: in the others only a few
 // requests in a row would profit. The rest of the request is not looked at.
@@ -44,35 +34,6 @@ std::optional<std::string_view> first_key_in(std::string_view payload) {
   const std::size_t count = std::min(in.count(), arguments.size());
   for (std::size_t i = 0; i < count; ++i) arguments[i] = in.string();
   return first_key(Args(arguments).first(count));
-}
-
-// The first keys of the next commands, whose lookups would otherwise wait for the memory one by
-// one. `counts`: of each command from here on; `arguments` likewise.
-void prefetch_keys(const Keyspace& keyspace, std::span<const std::size_t> counts, Args arguments) {
-  std::array<KeyRef, kMaxPrefetchedKeys> keys;
-  std::size_t found = 0;
-  for (const std::size_t count : counts.first(std::min(counts.size(), kMaxPrefetchedKeys))) {
-    const Args args = arguments.first(count);
-    arguments = arguments.subspan(count);
-    if (const auto key = first_key(args)) keys[found++] = KeyRef(*key);
-  }
-  keyspace.prefetch({keys.data(), found});
-}
-
-// Runs each command of a request with many; `run` takes a command and gives its reply.
-template <class Run>
-Reply run_all(const Keyspace& keyspace, const RequestViews& views, Run&& run) {
-  std::vector<Reply> replies;
-  replies.reserve(views.counts.size());
-  Args rest(views.arguments);
-  for (std::size_t i = 0; i < views.counts.size(); ++i) {
-    if (i % kMaxPrefetchedKeys == 0) {
-      prefetch_keys(keyspace, std::span(views.counts).subspan(i), rest);
-    }
-    replies.push_back(run(rest.first(views.counts[i])));
-    rest = rest.subspan(views.counts[i]);
-  }
-  return Reply::array(std::move(replies));
 }
 
 WallTime saturating_add(WallTime time, Duration span) {
@@ -113,6 +74,7 @@ std::uint64_t MachineState::digest() const {
   if (functions.digest() != 0) h = hash_mix(h, functions.digest());
   if (users.version() != 0) h = hash_mix(h, users.digest());
   if (subscribers->digest() != 0) h = hash_mix(h, subscribers->digest());
+  if (feature_level >= kWatchAbsentLevel) h = hash_mix(h, databases.removals().digest());
   if (shards.in_use()) h = hash_mix(h, shards.digest());
   return feature_level == 0 ? h : hash_mix(h, feature_level);  // 0: as the first release has it
 }
@@ -161,6 +123,8 @@ void MachineState::remove_expired_fields_of(std::string_view name) {
 void MachineState::raise_feature_level(std::string_view payload) {
   const std::optional<std::uint32_t> level = decode_feature_level(payload);
   SYNCHRODB_ASSERT(level && *level <= kFeatureLevel, "whoever applies an entry knows its level");
+  // Below that level no snapshot has the history, so the replicas have different ones.
+  if (feature_level < kWatchAbsentLevel) databases.removals().restart(version());
   feature_level = std::max(feature_level, *level);
 }
 
@@ -170,6 +134,7 @@ std::optional<RequestHead> MachineState::parse(std::string_view payload) {
                      feature_level_of(head.kind) <= feature_level &&
                      (head.waiting == Waiting::kNot || kWaitingLevel <= feature_level) &&
                      (!head.restricted || kUsersLevel <= feature_level) &&
+                     (!head.has_ceiling || kBoundedEntriesLevel <= feature_level) &&
                      (head.database == 0 || kDatabasesLevel <= feature_level);
   return sound ? std::optional(head) : std::nullopt;
 }
@@ -211,66 +176,6 @@ std::optional<Refusal> MachineState::refusal_of(const RequestViews& request,
   return shards.refusal_of(routing_scope_of(request, transaction, feature_level));
 }
 
-Reply MachineState::run(const RequestHead& head) {
-  const bool transaction = head.transaction;
-  WriteContext context = writing(head);
-  for (const auto& [key, version] : views.watched) {
-    const Record* record = context.find(KeyRef(key));
-    if (record == nullptr && defect(Defect::kWatchMissesVanishedKey)) continue;
-    if ((record != nullptr ? record->version : 0) != version) return Reply::nil_array();
-  }
-  if (transaction && !conditions_hold(context.reading())) return Reply::nil_array();
-  const Args all(views.arguments);
-  if (!transaction && views.counts.size() == 1) return execute(context, all);
-  return run_each(head, views);
-}
-
-Reply MachineState::run_each(const RequestHead& head, const RequestViews& commands) {
-  const WriteContext context = writing(head);
-  std::uint64_t entropy = context.entropy;
-  ReplyLimit limit(feature_level);
-  acl::ScriptPermissionsReader permissions(head.permissions);
-  return run_all(context.keys, commands, [&](Args args) {
-    WriteContext each = writing(head);  // SWAPDB may have come before
-    each.entropy = entropy;
-    if (head.restricted && feature_level >= kUserChangesLevel)
-      each.permissions = permissions.next();
-    Reply reply = execute(each, args);
-    entropy = each.entropy;
-    if (limit.add(bytes_of(reply, budget))) return reply;
-    discard(reply, budget);
-    return error_reply(InternalError::kReplyLeftOut);
-  });
-}
-
-// One that is malformed does not hold.
-bool MachineState::conditions_hold(const ReadContext& context) const {
-  std::size_t at = 0;
-  for (const std::size_t count : views.counts) {
-    const Args args = Args(views.arguments).subspan(at, count);
-    at += count;
-    const CommandSpec* command = known_command(args[0]);
-    if (command == nullptr || !command->has(kCondition)) continue;
-    if (!command->accepts(count) || command->read(context, args) != Reply::integer(1)) return false;
-  }
-  return true;
-}
-
-// The connection's session has refused bad commands before; but what is in the log may come from a
-// newer version or from a client that skipped it, and must have the same outcome everywhere.
-Reply MachineState::execute(WriteContext& context, Args args) {
-  const CommandSpec* command = known_command(args[0]);
-  if (command == nullptr) return errors::unknown_command(args);
-  if (!command->accepts(args.size()) || command->level_of_call(args.size()) > feature_level)
-    return errors::wrong_arity(command->name);
-  ++context.entropy;  // two draws of one transaction differ
-  if (command->write != nullptr) return command->write(context, args);
-  // Memory is not the same on every node, and this reply would be part of the state.
-  const bool of_this_node = command->has(kNodeLocal);
-  if (command->read != nullptr && !of_this_node) return command->read(context.reading(), args);
-  return Reply::error("ERR Command not allowed inside a transaction");
-}
-
 void MachineState::prefetch(std::span<const std::string_view> payloads) const {
   std::array<KeyRef, kMaxPrefetchedKeys> keys;
   std::size_t found = 0;
@@ -287,6 +192,8 @@ Reply MachineState::read(Args argv) {
   context.find_command = &find_command;
   context.users = &users;
   context.subscribers = subscribers;
+  context.version = version();
+  context.swaps = databases.removals().swaps(0);
   return run_read(context, argv);
 }
 
@@ -304,6 +211,8 @@ ReadContext MachineState::reading(const RequestHead& head, const Keyspace& keys,
   context.functions = &functions;
   context.find_command = &find_command;
   context.shards = &shards;
+  context.version = version();
+  context.swaps = databases.removals().swaps(head.database);
   return context;
 }
 

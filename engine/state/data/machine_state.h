@@ -14,6 +14,7 @@
 #include "engine/acl/user_table.h"
 #include "engine/command_table/command_table.h"
 #include "engine/commands/context.h"
+#include "engine/commands/growth_limit.h"
 #include "engine/keyspace/changes.h"
 #include "engine/keyspace/databases.h"
 #include "engine/keyspace/subscriber_table.h"
@@ -24,6 +25,7 @@
 #include "engine/scripting/catalog/function_libraries.h"
 #include "engine/scripting/catalog/script_cache.h"
 #include "engine/state/data/client_sessions.h"
+#include "engine/state/data/entry_replies.h"
 #include "engine/state/data/log_time.h"
 #include "engine/state/data/options.h"
 #include "engine/state/data/state_pieces.h"
@@ -70,12 +72,26 @@ struct MachineState {
   std::optional<RequestHead> parse(std::string_view payload);
   WriteContext writing(const RequestHead& head);
   std::optional<Refusal> refusal_of(const RequestViews& request, bool transaction) const;
+  // Whether the key of the request's database has not been written since WATCH gave `seen`.
+  bool is_unchanged(const RequestHead& head, std::string_view name, std::uint64_t seen);
+  // The next two return what the session keeps; `replies` has the rest.
   Reply run(const RequestHead& head);
   // An array with the reply to each command.
-  Reply run_each(const RequestHead& head, const RequestViews& commands);
+  // A transaction that has outgrown its limit stops there if it is `kUndone`. One that is
+  // `kUnstoppable` may lose an amplifier or a script to the limit, but no other command.
+  enum class Batch : std::uint8_t { kPipeline, kUndone, kUnstoppable };
+  Reply run_each(const RequestHead& head, const RequestViews& commands,
+                 Batch batch = Batch::kPipeline);
+  Reply run_transaction(const RequestHead& head);
+  // Called for each command of a request with several, from kBoundedEntriesLevel on.
+  Reply run_bounded(WriteContext& context, Args args, std::size_t position, Batch batch);
+  Reply read_bounded(const CommandSpec& command, const ReadContext& context, Args args,
+                     std::size_t position);
   bool goes_on_waiting(const RequestHead& head, const Reply& reply) const;
   bool conditions_hold(const ReadContext& context) const;
   Reply execute(WriteContext& context, Args args);
+  // `command` is known_command() of `args`.
+  Reply execute(const CommandSpec* command, WriteContext& context, Args args);
   void prefetch(std::span<const std::string_view> payloads) const;
   Reply read(Args argv);
   ReadContext reading(const RequestHead& head, const Keyspace& keys, WallTime now, bool& due,
@@ -104,9 +120,13 @@ struct MachineState {
   WallTime stamp;
   Index applied;
   std::uint32_t feature_level;
-  RequestViews views;                    // scratch of apply(): empty between calls
-  std::vector<PublishedRef> published;   // likewise
-  RequestViews read_views;               // scratch of read_encoded()
+  RequestViews views;                   // scratch of apply(): empty between calls
+  std::vector<PublishedRef> published;  // likewise
+  RequestViews read_views;              // scratch of read_encoded()
+  GrowthLimit growth{databases};        // of the request that is running
+  EntryReplies replies;                 // likewise
+  // The keys are copies, and their own groups have compared them with the tokens of WATCH.
+  bool trusts_watch_tokens = false;
   bool mid_entry = false;                // an entry has begun, and may yet change the state
   std::optional<RequestHead> executing;  // of the request in `views`, while it runs
   // The slots that the entry being applied has sealed or activated.

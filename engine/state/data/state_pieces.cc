@@ -210,10 +210,13 @@ StateReader::Step StateReader::step_head(ByteReader& in) {
   std::optional<SubscriberTable> subscribers = feature_level_ >= kSubscribersLevel
                                                    ? SubscriberTable::decode(in.string())
                                                    : SubscriberTable();
+  const bool has_removals = feature_level_ >= kWatchAbsentLevel;
+  const std::string_view removals = has_removals ? in.string() : "";
   left_ = feature_level_ > 0 ? in.varint() : 0;
   if (!in.ok()) return Step::kShort;
   stage_ = Stage::kParts;
   if (!users || !subscribers) return Step::kBad;
+  if (has_removals && !databases_.removals().restore(removals)) return Step::kBad;
   users_ = *std::move(users);
   subscribers_ = *std::move(subscribers);
   return !sharded || shards_.restore(shards) ? Step::kDone : Step::kBad;

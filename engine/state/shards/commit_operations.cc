@@ -5,6 +5,7 @@
 #include "engine/command_table/routing.h"
 #include "engine/placement/read_set.h"
 #include "engine/requests/errors.h"
+#include "engine/requests/watch_token.h"
 #include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/operations.h"
 
@@ -96,6 +97,11 @@ Reply execute(const Call& call, const Prepare& op) {
   std::vector<std::uint16_t> slots;
   if (const std::optional<Refusal> refusal = find_slots_to_lock(shards, scope, slots))
     return refusal->reply();
+  // The coordinator has no history of these keys. It relies on this check, and on the lock.
+  for (const auto& [key, seen] : call.state.views.watched) {
+    if (watch_token::is_token(seen) && !call.state.is_unchanged(call.head, key, seen))
+      return Reply::nil_array();
+  }
   // The coordinator's clock may be behind, and must not bring them back.
   for (const std::string_view key : scope.keys) call.state.remove_expired_fields_of(key);
   std::optional<std::string> key_batch = pack_read_set(call.state, call.arguments, op.databases);

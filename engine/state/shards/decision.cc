@@ -12,6 +12,7 @@
 #include "engine/command_table/routing.h"
 #include "engine/placement/read_set.h"
 #include "engine/requests/errors.h"
+#include "engine/requests/watch_token.h"
 #include "engine/state/shards/key_batch.h"
 #include "engine/state/shards/operations.h"
 
@@ -28,6 +29,8 @@ class Scratch {
     state_.budget = real.budget;
     state_.subscribers = real.subscribers;
     state_.shards.version_offset = version - real.applied.value;
+    state_.trusts_watch_tokens = true;
+    state_.replies.begin_like(real.replies);
   }
 
   std::uint64_t version() const { return state_.version(); }
@@ -48,12 +51,16 @@ class Scratch {
     });
   }
 
-  Reply run(RequestViews commands, const RequestHead& head) {
+  Reply run(RequestViews commands, RequestHead head) {
     state_.databases.for_each([&](std::size_t database, const Keyspace& keys) {
       keys.for_each([&](const Record& record) { had_.insert(name_in(database, record.key()), 1); });
     });
     state_.databases.note_writes(0, real_.databases.events().wanted());
     state_.views = std::move(commands);
+    if (head.has_ceiling) {  // the copies may grow by as much as the real keys
+      const std::uint64_t sum = head.ceiling + state_.databases.weight();
+      head.ceiling = sum - std::min(sum - 1, real_.databases.weight());
+    }
     return state_.run(head);
   }
 
@@ -66,10 +73,8 @@ class Scratch {
     state_.databases.for_each([&](std::size_t database, Keyspace& keys) {
       if (real_.budget != nullptr) real_.budget->worked();
       const Record* record = ReadContext{keys, state_.now_ms(), 0}.peek(key);
-      if (record != nullptr ? record->version == version()
-                            : had_.find(name_in(database, name)) != nullptr) {
+      if (record != nullptr ? record->version == version() : is_gone(database, key))
         visit(database, record);
-      }
     });
   }
 
@@ -81,11 +86,20 @@ class Scratch {
     }
     if (!drops) real_.published = std::move(state_.published);
     real_.announced += state_.announced;
+    real_.replies.adopt(state_.replies);
     real_.statistics.hits += state_.statistics.hits;
     real_.statistics.misses += state_.statistics.misses;
   }
 
  private:
+  // Called for an absent key. WATCH must also learn of one that was created and removed here.
+  bool is_gone(std::size_t database, const KeyRef& key) {
+    if (had_.find(name_in(database, key.key)) != nullptr) return true;
+    return state_.feature_level >= kWatchAbsentLevel &&
+           (state_.databases.at(database).find(key) != nullptr ||
+            state_.databases.removals().last_version(database, key.hash) == version());
+  }
+
   MachineState& real_;
   MachineState state_;
   HashMap<std::string, char> had_;
@@ -122,9 +136,10 @@ void write_back(Scratch& scratch, std::string_view name, const Call& call) {
       const std::int64_t expiry_ms =
           defect(Defect::kDecisionDropsExpiry) ? kNoExpiry : record->expiry_ms;
       context.put_value(key, context.copy_of(record->value), expiry_ms);
-    } else if (context.keys.find(key) != nullptr) {
-      context.keys.erase(key);
+      return;
     }
+    if (context.keys.find(key) != nullptr) context.keys.erase(key);
+    context.keys.note_removed(key, context.version);
   });
 }
 
@@ -135,6 +150,16 @@ void keep_own_keys(const std::vector<ReadSet>& read_sets, std::vector<std::strin
     for (const std::string_view key : read_set.keys) seen.insert(key, 1);
   }
   std::erase_if(keys, [&](std::string_view key) { return !seen.insert(key, 1); });
+}
+
+// The participants have checked the tokens of their keys when they locked them.
+bool own_watched_keys_are_unchanged(const Call& call) {
+  MachineState& state = call.state;
+  return std::ranges::all_of(state.views.watched, [&](const auto& watched) {
+    const auto& [key, seen] = watched;
+    return !watch_token::is_token(seen) || !state.shards.serves(key) ||
+           state.is_unchanged(call.head, key, seen);
+  });
 }
 
 }  // namespace
@@ -158,12 +183,14 @@ Reply execute(const Call& call, const Decide& op) {
   keep_own_keys(read_sets, own.keys);
   if (const std::optional<Refusal> refusal = state.shards.refusal_of(own)) return refusal->reply();
 
+  const bool unchanged = own_watched_keys_are_unchanged(call);
+
   Scratch scratch(state, version);
   for (const VersionedBatch& keys : batches) {
     if (!scratch.add(keys)) return malformed();
   }
   for (const std::string_view key : own.keys) scratch.copy(key, state.writing(call.head));
-  Reply reply = scratch.run(std::move(commands), call.head);
+  Reply reply = unchanged ? scratch.run(std::move(commands), call.head) : Reply::nil_array();
   std::optional<TransactionTable::Decision> decision = write_sets_of(scratch, read_sets);
   if (!decision) return error_reply(InternalError::kReadSetTooLarge);
 

@@ -105,6 +105,7 @@ bool unpack_item(ByteReader& in, const Unpacking& into, bool may_gather) {
   Keyspace& keys = into.databases.at(database);
   if (form == kFormGone) {
     if (keys.find(key) != nullptr) keys.erase(key);
+    keys.note_removed(key, into.version);  // a transaction may have created and deleted it
     return true;
   }
   if (form == kFormGathered) return may_gather && unpack_gathered(keys, key, into);

@@ -168,6 +168,8 @@ Reply execute(const Call& call, const Activate& op) {
   if (!defect(Defect::kTargetStampNotRaised)) state.stamp = std::max(state.stamp, op.source_time);
   state.shards.phase = Phase::kIdle;
   state.shards.map.learn({op.move.slots, state.shards.self, op.move.id});
+  // The keys that the source has removed from these slots are not known here.
+  state.databases.removals().note_gap(state.version());
   state.switched = {op.move.slots, LogPlace{op.move.source, op.sealed_at}};
   ++state.announced;
   return imported;

@@ -17,7 +17,7 @@ std::string encode_staged(const RequestHead& head, const RequestViews& commands)
   out.push_back(static_cast<char>(static_cast<int>(head.kind) | head.database << kDatabaseShift));
   put_varint(head.session.value, out);
   put_varint(head.sequence, out);
-  out.push_back(0);  // flags
+  out.push_back(static_cast<char>(head.has_ceiling ? kCeilingFlag : 0));
   put_varint(commands.counts.size(), out);
   Args rest(commands.arguments);
   for (const std::size_t count : commands.counts) {
@@ -26,6 +26,7 @@ std::string encode_staged(const RequestHead& head, const RequestViews& commands)
     rest = rest.subspan(count);
   }
   put_varint(0, out);  // watched keys
+  if (head.has_ceiling) put_varint(head.ceiling, out);
   return out;
 }
 
@@ -86,6 +87,7 @@ Reply run_staged(MachineState& state, const TransactionId& id, bool keeps_replie
   RequestHead head;
   RequestViews commands;
   if (!read_request(lock->staged, head, commands)) return malformed();
+  if (keeps_replies) state.replies.ignore_client();
   Reply replies = state.run_each(head, commands);
   if (keeps_replies)
     state.sessions.replace_reply(head.session, head.sequence, EncodedReply(replies, state.budget));

@@ -363,8 +363,8 @@ TEST_F(Dispatch, TellsClientsOfBothTables) {
   EXPECT_FALSE(strings.contains("del"));
   EXPECT_EQ(names({"acl", "cat", "string"}), strings);
   EXPECT_EQ(names({"acl", "cat", "transaction"}),
-            std::set<std::string>(
-                {"discard", "exec", "multi", "synchrodb.versions", "unwatch", "watch"}));
+            std::set<std::string>({"discard", "exec", "multi", "synchrodb.versions",
+                                   "synchrodb.watch", "unwatch", "watch"}));
   const std::string docs = ask({"command", "docs", "client|setname"});
   EXPECT_EQ(docs,
             "[\"client|setname\", [\"summary\", \"Set the current connection name.\", \"since\", "

@@ -206,7 +206,7 @@ void CommandReplay::swap(std::uint64_t one, std::uint64_t other) {
     refused_.emplace("swapdb", "there are only the databases 0 to 15");
     return;
   }
-  keys_.swap(one, other);
+  keys_.swap(one, other, 0);  // nobody watches these keys
   origins_.try_emplace(one, one);
   origins_.try_emplace(other, other);
   std::swap(origins_[one], origins_[other]);
@@ -240,7 +240,8 @@ void CommandReplay::finish(Spool& spool, const rdb_file::Pace& pace) {
       pace(dump.text().size());
     });
   }
-  keys_ = Databases();
+  keys_.clear();
+  keys_.tidy(SIZE_MAX);
 }
 
 }  // namespace synchrodb::cli::transfer

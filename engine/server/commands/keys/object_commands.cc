@@ -23,9 +23,11 @@ Reply object_refcount(ServerCall& call) {
   return about(call, [](const ValueFacts&) { return Reply::integer(1); });
 }
 
-// What a leader notes for eviction is not reported.
+// Reads are in no log, and any node may serve them, so none knows when a key was last used.
 Reply object_idletime(ServerCall& call) {
-  return about(call, [](const ValueFacts&) { return Reply::integer(0); });
+  return about(call, [](const ValueFacts&) {
+    return Reply::error("ERR OBJECT IDLETIME is not supported: no node sees all reads of a key");
+  });
 }
 
 Reply object_freq(ServerCall& call) {
