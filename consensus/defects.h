@@ -214,6 +214,8 @@ enum class Defect : std::uint8_t {
   kScriptCountsOldSubscribers,
   // Identity of nodes.
   kCopiedFolderLetIn,
+  // Disks.
+  kCopyFillsDisk,
   kCount,
 };
 

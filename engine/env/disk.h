@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,11 @@ class File {
   virtual std::uint64_t size() const = 0;
 };
 
+struct DiskSpace {
+  std::uint64_t free_bytes = 0;
+  std::uint64_t total_bytes = 0;
+};
+
 class Disk {
  public:
   virtual ~Disk() = default;
@@ -44,6 +50,15 @@ class Disk {
   virtual Result<> rename(std::string_view from, std::string_view to) = 0;
   virtual Result<> remove(std::string_view name) = 0;
   virtual Result<> sync_directory() = 0;
+
+  // Whether others can fill the disk or take its files away, so that the two questions below are
+  // worth asking again and again. Never parks.
+  virtual bool is_shared() const { return false; }
+  // Nothing: it cannot be told. If less than `wanted` is free, the answer waits until removed files
+  // have given their space back.
+  virtual std::optional<DiskSpace> space(std::uint64_t /*wanted*/) { return std::nullopt; }
+  // A phrase that says why the next start would not find what has been synced; empty: it would.
+  virtual std::string find_loss() { return {}; }
 };
 
 }  // namespace synchrodb

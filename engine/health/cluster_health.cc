@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/health/disk_health.h"
 #include "engine/health/evidence.h"
 #include "engine/health/remedies.h"
 #include "engine/health/setup_checks.h"
@@ -217,8 +218,9 @@ MaybeFinding check_memory(const HealthEvidence& all) {
 
 MaybeFinding check_placement(const HealthEvidence& all) {
   if (all.survey.obstacle.empty()) return std::nullopt;
-  return Finding{"", "replicas cannot be placed: " + shortened(all.survey.obstacle),
-                 "bring back or add nodes with the zones, hosts and memory that are missing"};
+  return Finding{
+      "", "replicas cannot be placed: " + shortened(all.survey.obstacle),
+      "bring back or add nodes with the zones, hosts, memory and disk space that are missing"};
 }
 
 MaybeFinding check_moves(const HealthEvidence& all) {
@@ -283,6 +285,7 @@ constexpr std::array kChecks{
     Check{"differing-options", check_differing_options},
     Check{"ignored-options", check_options},
     Check{"older-nodes", check_releases},
+    Check{"full-disks", check_disks},
 };
 
 // ---- The whole.
@@ -365,6 +368,7 @@ HealthReport judge_health(const Survey& survey) {
   if (report.unavailable_groups > 0) assessment.verdict = "unavailable";
   assessment.summary = summary_of(all);
   assessment.notes = notes_on(all);
+  note_free_space(survey, assessment.notes);
   if (!survey.nodes.contains(survey.self))
     assessment = {"unknown", "only a member can judge its cluster", assessment.problems};
   // A node that is kept out takes all others for silent, and would advise a needless recovery.

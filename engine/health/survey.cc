@@ -92,6 +92,7 @@ std::string NodeCondition::encode() const {
     put_varint(id.value, out);
     put_group_condition(group, out);
   }
+  disk.put(out);
   if (service) put_service(*service, out);
   return out;
 }
@@ -118,6 +119,7 @@ std::optional<NodeCondition> NodeCondition::decode(std::string_view bytes) {
     const GroupId id = read_group(in);
     node.groups[id] = read_group_condition(in);
   }
+  if (!in.at_end()) node.disk = DiskReport::read(in);
   if (!in.at_end()) node.service = read_service(in);
   if (!in.ok()) return std::nullopt;
   return node;

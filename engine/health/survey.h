@@ -10,6 +10,7 @@
 
 #include "consensus/configuration.h"
 #include "engine/placement/directory.h"
+#include "engine/placement/disk_report.h"
 
 namespace synchrodb {
 
@@ -61,6 +62,7 @@ struct NodeCondition {
   std::map<GroupId, Following> following = {};
   std::map<GroupId, Group> groups = {};
   std::optional<Service> service = {};
+  DiskReport disk = {};  // release 0.4.0 does not send it
 
   std::string encode() const;
   // Hostile input is safe.

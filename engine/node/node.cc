@@ -1,5 +1,6 @@
 #include "engine/node/node.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -15,7 +16,7 @@ namespace synchrodb {
 
 Node::Node(Env& env, NodeOptions options, std::vector<GroupOptions> groups)
     : env_(env),
-      options_(options),
+      options_(std::move(options)),
       groups_(std::move(groups)),
       view_(env, *this, options_.view, options_.raft) {
   routes_.is_dispensable = [this](GroupId group) {
@@ -75,6 +76,15 @@ bool Node::is_damaged(GroupId group) const {
   return group == kMetaGroup || (serving_ && !view_.active()) || found_damaged_.contains(group);
 }
 
+bool Node::votes_alone(const Replica& replica) const {
+  const Configuration& members = replica.protocol().configuration();
+  return !members.joint() && members.voters == std::vector{env_.self};
+}
+
+bool Node::is_sole_voter() const {
+  return std::ranges::all_of(replicas_, [this](const Replica* one) { return votes_alone(*one); });
+}
+
 void Node::run() {
   Result<> ready = recover();
   if (!ready) {
@@ -85,7 +95,9 @@ void Node::run() {
   serving_ = true;
   for (const Replica* replica : replicas_) note_placement(*replica);
   env_.transport.serve(this);
+  disk_->start(*writer_);
   const Error failure = writer_->run();
+  if (has_lost_folder()) return;  // its memory may be the last copy
   env_.transport.serve(nullptr);
   env_.observer.on_fatal(failure.message.c_str());
 }
@@ -158,6 +170,7 @@ Result<> Node::host_new_groups() {
 
 Result<> Node::recover() {
   storage_ = make_storage(env_.disk, env_.buggify, env_.observer, options_.storage);
+  disk_ = std::make_unique<DiskWatch>(env_, *storage_, replicas_, options_.on_disk_trouble);
   Result<std::map<GroupId, DurableState>> recovered = storage_->recover();
   if (!recovered) return recovered.error();
   writer_ = std::make_unique<Writer>(env_, *storage_, options_.storage);
@@ -204,6 +217,8 @@ Result<> Node::start_group(const GroupOptions& group, DurableState durable) {
 }
 
 Result<std::unique_ptr<SnapshotReader>> Node::take_cut(LostSlots* lost) {
+  if (writer_ != nullptr) writer_->check_folder();
+  if (has_lost_folder() && is_sole_voter()) return take_cut_of_halted_node(env_, *this);
   return synchrodb::take_cut(env_, *this, lost);
 }
 
@@ -246,6 +261,10 @@ void Node::on_request(ClientRequest&& request, std::unique_ptr<Responder> respon
 
 void Node::serve_in_group(ClientRequest&& request, std::unique_ptr<Responder> responder) {
   Replica* replica = this->replica(request.group);
+  // With other voters, a leader commits without its own disk until it has handed over.
+  if (request.kind == ClientRequest::Kind::kWrite && replica != nullptr &&
+      (has_lost_folder() || writer_->free_space().log_waits()) && votes_alone(*replica))
+    return responder->reply(node_refusal("the node takes no writes: " + disk_obstacle()));
   if (replica != nullptr && can_answer(*replica, request))
     return replica->request(std::move(request), std::move(responder));
   const bool only_asks = replica != nullptr && request.kind == ClientRequest::Kind::kStatus;

@@ -12,6 +12,7 @@
 
 #include "consensus/options.h"
 #include "engine/env/env.h"
+#include "engine/node/disk_watch.h"
 #include "engine/replica/driver/writer.h"
 #include "engine/replica/replica.h"
 #include "engine/sharding/cluster_view.h"
@@ -44,6 +45,8 @@ struct NodeOptions {
   // Sees each write to another group than the first; must not park. True: it has taken the write,
   // and passes it to Node::serve_in_group() later.
   std::function<bool(ClientRequest&, std::unique_ptr<Responder>&)> hold_write = {};
+  // Must not park.
+  DiskWatch::OnTrouble on_disk_trouble = {};
 };
 
 struct GroupOptions {
@@ -62,7 +65,8 @@ class Node final : public PeerHandler, public ShardHost {
   ~Node() override;
 
   // The body of the node's first fiber: recovers from disk, then serves. Returns only when the node
-  // cannot go on (Observer::on_fatal has been told why), otherwise ends by cancellation.
+  // cannot go on (Observer::on_fatal has been told why), or has lost its folder and goes on without
+  // writing. Otherwise it ends by cancellation.
   void run();
 
   // Null until recovery is done.
@@ -76,6 +80,12 @@ class Node final : public PeerHandler, public ShardHost {
   Duration disk_busy_for() const override {
     return writer_ != nullptr ? writer_->busy_for(env_.clock.now()) : Duration{};
   }
+  DiskReport disk_report() const override { return disk_ ? disk_->report() : DiskReport{}; }
+  bool has_lost_folder() const override { return writer_ != nullptr && writer_->halted(); }
+  // See DiskWatch::obstacle.
+  std::string disk_obstacle() const { return disk_ ? disk_->obstacle() : ""; }
+  // Whether no other node votes in any group, so that this one's state is always the latest.
+  bool is_sole_voter() const;
   std::uint64_t replica_move_rate() const override { return view_.options().replica_move_rate; }
   // What the replicas that start from here on begin with, such as those still to be recovered.
   void set_initial_max_memory(std::size_t bytes, EvictionPolicy eviction) {
@@ -115,6 +125,7 @@ class Node final : public PeerHandler, public ShardHost {
   void follow_recoveries();
   Result<> host_new_groups() override;
   void on_node_request(ClientRequest&& request, std::unique_ptr<Responder> responder);
+  bool votes_alone(const Replica& replica) const;
   bool can_answer(const Replica& replica, const ClientRequest& request) const;
 
   Env& env_;
@@ -122,6 +133,7 @@ class Node final : public PeerHandler, public ShardHost {
   std::vector<GroupOptions> groups_;
   IoSequence io_;
   std::unique_ptr<Storage> storage_;
+  std::unique_ptr<DiskWatch> disk_;
   std::unique_ptr<Writer> writer_;
   std::vector<std::unique_ptr<Replica>> hosted_;
   std::vector<Replica*> replicas_;  // the same

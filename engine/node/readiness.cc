@@ -24,6 +24,7 @@ std::string lack_of(const Replica& replica, bool damaged) {
   if (held >= status.leader_commit) return "the leader has not committed an entry of its term yet";
   std::string lack = "catching up: this node has entry " + std::to_string(held.value) + " of " +
                      std::to_string(status.leader_commit.value);
+  if (replica.lacks_room()) return lack + ", and its disk has no room for the rest";
   if (replica.snapshot_received() == 0) return lack;
   return lack + ", and " + std::to_string(replica.snapshot_received()) + " bytes of a snapshot";
 }
@@ -71,6 +72,7 @@ void Readiness::follow(const Replica& replica, Group& group, Instant now) {
 
 std::string Readiness::find_obstacle(Instant now) const {
   const std::vector<Replica*>& replicas = node_.replicas();
+  if (std::string disk = node_.disk_obstacle(); !disk.empty()) return disk;
   if (replicas.empty()) return "recovering";
   // A write that began a moment after the node was last level is the cause of its lag.
   const Duration busy = node_.writer()->busy_for(now);

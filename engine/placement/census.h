@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/placement/disk_report.h"
 #include "engine/placement/placement.h"
 
 namespace synchrodb {
@@ -22,6 +23,7 @@ struct Census {
     std::uint64_t evictable_bytes = 0;  // a part of `used_bytes`
     // The part of the rest that belongs to replicas without a vote, which arrive or leave.
     std::uint64_t transit_bytes = 0;
+    DiskReport disk = {};
 
     std::uint64_t free_bytes() const {
       return max_bytes == 0 ? kUnlimited : max_bytes - std::min(used_bytes, max_bytes);

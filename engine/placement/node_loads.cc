@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <limits>
 
+#include "consensus/defects.h"
+
 namespace synchrodb {
 namespace {
 
@@ -106,7 +108,36 @@ bool NodeLoads::is_full(NodeId node) const {
          account(node).fixed > real(facts->second.high_water());
 }
 
+// Null: nothing is to be copied, or the node's disk is unknown.
+const DiskReport* NodeLoads::disk_to_take(GroupId id, NodeId node) const {
+  const auto facts = census_.answering.find(node);
+  if (facts == census_.answering.end() || !facts->second.disk.known()) return nullptr;
+  return holds(node, id) || group(id).bytes == 0 ? nullptr : &facts->second.disk;
+}
+
+// Keys that could be evicted count too, since they arrive first.
+double NodeLoads::disk_left_after(GroupId id, NodeId node, const DiskReport& disk) const {
+  return real(disk.free_bytes) - account(node).incoming - real(group(id).bytes) * kCopyGrowth;
+}
+
+bool NodeLoads::refuses_copy(GroupId id, NodeId node) const {
+  const DiskReport* disk = disk_to_take(id, node);
+  return disk != nullptr && std::ranges::contains(disk->no_room_for, id);
+}
+
+bool NodeLoads::fits_disk(GroupId id, NodeId node) const {
+  const DiskReport* disk = disk_to_take(id, node);
+  if (disk == nullptr || defect(Defect::kCopyFillsDisk)) return true;
+  const double snapshot = real(std::max(disk->largest_group_bytes, group(id).bytes));
+  return !refuses_copy(id, node) &&
+         disk_left_after(id, node, *disk) >= real(disk->reserve_bytes) + snapshot;
+}
+
 bool NodeLoads::fits(GroupId id, NodeId node) const {
+  if (const DiskReport* disk = disk_to_take(id, node)) {
+    const double mark = disk->low_water(std::max(disk->largest_group_bytes, group(id).bytes));
+    if (refuses_copy(id, node) || disk_left_after(id, node, *disk) < mark) return false;
+  }
   const auto facts = census_.answering.find(node);
   if (facts == census_.answering.end()) return true;
   const double mark = real(facts->second.high_water());

@@ -21,12 +21,17 @@ class NodeLoads {
   double load(NodeId node) const;
   // The node would be above its high-water mark, also after evicting all that it may.
   bool is_full(NodeId node) const;
-  // Whether a copy fits below the node's high-water mark, without evicting anything.
+  // Whether a copy fits below the node's high-water mark, without evicting anything, and leaves its
+  // disk short of nearly full.
   bool fits(GroupId id, NodeId node) const;
   // Whether a copy fits the node's `maxmemory`, once both have evicted all that they may.
   bool fits_after_eviction(GroupId id, NodeId node) const;
   // What that takes of a node which lacks the group.
   double least_bytes_to_copy(GroupId id) const;
+  // Whether the node's disk takes a copy, and then still its log and a snapshot of any one group.
+  bool fits_disk(GroupId id, NodeId node) const;
+  // Whether the node has turned away the copy that it is being sent, for lack of disk space.
+  bool refuses_copy(GroupId id, NodeId node) const;
 
   // Whether `from` is above `to` by at least `margin` times the group's weight. With a margin above
   // 1, such a move lowers the sum of the squared loads, so a series of them ends.
@@ -48,6 +53,8 @@ class NodeLoads {
   const Census::Group& group(GroupId id) const;
   const Account& account(NodeId node) const;
   double weight(GroupId id) const;
+  const DiskReport* disk_to_take(GroupId id, NodeId node) const;
+  double disk_left_after(GroupId id, NodeId node, const DiskReport& disk) const;
   bool is_above(NodeId from, NodeId to, double weight, double margin) const;
 
   const Census& census_;

@@ -64,6 +64,9 @@ class Planner {
   bool answers(NodeId node) const { return census_.answering.contains(node); }
   bool is_usable(NodeId node) const { return placement_.nodes.at(node).active() && answers(node); }
   bool holds(NodeId node, GroupId id) const { return loads_.holds(node, id); }
+  bool has_room(GroupId id, NodeId node) const {
+    return loads_.fits_after_eviction(id, node) && loads_.fits_disk(id, node);
+  }
 
   void take_stock() {
     const GroupId last = std::max(last_data_, GroupId{census_.founded});
@@ -147,25 +150,36 @@ class Planner {
     if (voters(id).empty() && !best_node(id, {}, may_take) && best_node(id, {}, is_active))
       add(id, best_node(id, {}, is_active));
     while (voters(id).size() < placement_.copies) {
-      const NodeId next = best_node(id, {}, [&](NodeId node) {
-        return may_take(node) && loads_.fits_after_eviction(id, node);
-      });
+      const NodeId next =
+          best_node(id, {}, [&](NodeId node) { return may_take(node) && has_room(id, node); });
       if (!next) return note_lack(id, static_cast<bool>(best_node(id, {}, may_take)));
       add(id, next);
     }
   }
 
   // A group never goes without voters: rather all stay where they are.
-  void note_lack(GroupId id, bool of_memory) {
-    if (result_.lacking.empty()) result_.lacking = why_not(id, of_memory);
+  void note_lack(GroupId id, bool of_room) {
+    if (result_.lacking.empty()) result_.lacking = why_not(id, of_room);
     if (!voters(id).empty()) return;
     for (const auto& [node, state] : placement_.nodes) {
       if (voters(id).empty() || holds(node, id)) add(id, node);
     }
   }
 
-  std::string why_not(GroupId id, bool of_memory) const {
-    if (of_memory) {
+  // Whether a node could take the copy if only its disk had more room.
+  bool lacks_disk_space(GroupId id) const {
+    return std::ranges::any_of(placement_.nodes, [&](const auto& one) {
+      return is_usable(one.first) && !contains(placement_.groups.at(id).voters, one.first) &&
+             loads_.fits_after_eviction(id, one.first) && !loads_.fits_disk(id, one.first);
+    });
+  }
+
+  std::string why_not(GroupId id, bool of_room) const {
+    if (of_room && lacks_disk_space(id)) {
+      return "no node that could take a copy of group " + std::to_string(id.value) +
+             " has the disk space for it, beside its log and a snapshot";
+    }
+    if (of_room) {
       const double mebibytes = std::ceil(loads_.least_bytes_to_copy(id) / (1 << 20));
       return "no node that could take a copy of group " + std::to_string(id.value) + " has " +
              std::to_string(std::max<std::uint64_t>(static_cast<std::uint64_t>(mebibytes), 1)) +
@@ -187,8 +201,9 @@ class Planner {
            census_.groups.at(id).leaderless;
   }
 
-  // Whether the node has fallen silent before its copy arrived.
+  // Whether the node has fallen silent, or run out of disk space, before its copy arrived.
   bool is_failed_target(GroupId id, NodeId node) const {
+    if (loads_.refuses_copy(id, node)) return true;
     return contains(census_.silent, node) && census_.groups.contains(id) && !holds(node, id);
   }
 
@@ -196,9 +211,8 @@ class Planner {
     for (const NodeId leaving : std::vector(voters(id))) {
       if (placement_.nodes.at(leaving).active() && !is_failed_target(id, leaving)) continue;
       if (must_stay(id, leaving)) continue;
-      const NodeId target = best_node(id, leaving, [&](NodeId node) {
-        return is_usable(node) && loads_.fits_after_eviction(id, node);
-      });
+      const NodeId target = best_node(
+          id, leaving, [&](NodeId node) { return is_usable(node) && has_room(id, node); });
       if (target && overlap(id, target, leaving) <= least_overlap(id, leaving)) {
         move(id, leaving, target);
       } else {
@@ -225,7 +239,9 @@ class Planner {
   std::string why_stuck(GroupId id, NodeId leaving) {
     if (placement_.nodes.at(leaving).active()) {
       return "group " + std::to_string(id.value) + " waits for " + name_of(leaving) +
-             ", which is silent or unwell, and no other node can take that copy";
+             (loads_.refuses_copy(id, leaving) ? ", which lacks the disk space"
+                                               : ", which is silent or unwell") +
+             ", and no other node can take that copy";
     }
     const Overlap least = least_overlap(id, leaving);
     const auto is_active = [&](NodeId node) { return placement_.nodes.at(node).active(); };

@@ -5,6 +5,7 @@
 
 #include "consensus/defects.h"
 #include "consensus/epoch.h"
+#include "engine/replica/snapshots/memory_snapshot.h"
 
 namespace synchrodb {
 
@@ -28,7 +29,8 @@ Replica::Replica(Env& env, GroupId group, const ReplicaOptions& options, Storage
                 .on_placement = [this] { on_placement(); }}),
       evictor_(env, *protocol_, state_machine_, applier_),
       admission_(env, options.admission, *protocol_, state_machine_, clients_, stamps_, applier_,
-                 evictor_, options.feature_level) {
+                 evictor_, options.feature_level),
+      serializing_(env.fibers) {
   set_max_memory(options.max_memory_bytes, options.eviction);
   writer.attach(group_, this);
 }
@@ -75,6 +77,19 @@ void Replica::set_max_memory(std::size_t bytes, EvictionPolicy eviction) {
 void Replica::request_snapshot() {
   snapshot_wanted_ = visible();
   snapshots_.request();
+}
+
+Result<std::unique_ptr<SnapshotReader>> Replica::open_snapshot() {
+  if (!writer_.halted()) {
+    Result<std::unique_ptr<SnapshotReader>> opened = snapshots_.open();
+    if (!opened) writer_.check_folder();
+    if (opened || !writer_.halted()) return opened;
+  }
+  const FiberMutex::Lock lock(serializing_);
+  while (snapshots_.in_progress()) sleep_until(env_.fibers, env_.clock.now() + milliseconds(1));
+  await_gap(kNever);
+  return snapshot_in_memory(env_, state_machine_,
+                            protocol_->snapshot_meta(state_machine_.applied()));
 }
 
 void Replica::request_drop(Term term, Index index) {

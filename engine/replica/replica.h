@@ -11,6 +11,7 @@
 
 #include "consensus/protocol.h"
 #include "engine/env/env.h"
+#include "engine/env/fiber_mutex.h"
 #include "engine/env/sync.h"
 #include "engine/replica/admission/admission.h"
 #include "engine/replica/apply/applier.h"
@@ -106,11 +107,20 @@ class Replica final : public WriterClient {
   // See ReplicaOptions::max_memory_bytes; at once.
   void set_max_memory(std::size_t bytes, EvictionPolicy eviction = EvictionPolicy::kNone);
 
-  // What the newest snapshot stands for, as far as this replica has heard; 0: none.
-  Index snapshot_index() const { return snapshots_.current().index; }
+  // What the newest snapshot stands for, as far as this replica has heard; 0: none. Once the
+  // writer has halted, open_snapshot() makes one from memory, so it is all that is applied.
+  Index snapshot_index() const {
+    return writer_.halted() ? state_machine_.applied() : snapshots_.current().index;
+  }
   // See Snapshots::open. The reader must not outlive the node.
-  Result<std::unique_ptr<SnapshotReader>> open_snapshot() { return snapshots_.open(); }
+  Result<std::unique_ptr<SnapshotReader>> open_snapshot();
   bool snapshot_in_progress() const { return snapshots_.in_progress(); }
+  // The snapshot that was requested last has found no room on the disk.
+  bool snapshot_failed() const { return snapshots_.request_failed(); }
+  // The disk has no room for this replica's next snapshot, or for the copy that its leader sends.
+  bool lacks_room() const {
+    return snapshots_.lacks_room() || driver_.refuses_copy(env_.clock.now());
+  }
   // Bytes of a snapshot that is on its way to this node.
   std::uint64_t snapshot_received() const { return snapshots_.received(); }
 
@@ -154,7 +164,7 @@ class Replica final : public WriterClient {
 
   Env& env_;
   GroupId group_;
-  const Writer& writer_;
+  Writer& writer_;
   std::unique_ptr<Protocol> protocol_;
   StateMachine state_machine_;
   Event input_;
@@ -167,6 +177,7 @@ class Replica final : public WriterClient {
   Evictor evictor_;
   Admission admission_;
 
+  FiberMutex serializing_;  // is held while a snapshot is made from memory
   std::function<void()> prepare_;
   Instant due_ = kNever;   // when the replica wanted its next turn, at the latest
   Index snapshot_wanted_;  // none is begun before this is applied

@@ -217,6 +217,11 @@ ReplicaFacts CommandContext::replica() {
   facts.clock_ahead = replica->clock().own_ahead();
   for (const Replica* hosted : parts_.node.replicas()) add_group(*hosted, facts);
   facts.last_snapshot_unix = parts_.observer.last_snapshot_unix();
+  const DiskReport disk = parts_.node.disk_report();
+  facts.disk_free_bytes = disk.free_bytes;
+  facts.disk_total_bytes = disk.total_bytes;
+  facts.snapshot_failed = !disk.no_room_for.empty();
+  facts.log_is_stopped = !parts_.node.disk_obstacle().empty();
   return facts;
 }
 
@@ -401,11 +406,14 @@ Result<> CommandContext::save_snapshot() {
     const Index wanted = replica->visible();
     replica->request_snapshot();
     while (replica->snapshot_index() < wanted && !replica->vacant()) {
+      if (replica->snapshot_failed())
+        return Error{ErrorCode::kNoSpace, "this node's disk has no room for a snapshot"};
       if (parts_.host.now() > deadline)
         return Error{ErrorCode::kTimeout, "the snapshot takes long"};
       parts_.host.sleep(milliseconds(10));
     }
   }
+  if (parts_.node.has_lost_folder()) return Error{ErrorCode::kIo, parts_.node.disk_obstacle()};
   return {};
 }
 

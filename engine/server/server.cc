@@ -187,6 +187,12 @@ void Server::make_node() {
   node.hold_write = [this](ClientRequest& request, std::unique_ptr<Responder>& responder) {
     return subscriber_copies_->hold(request, responder);
   };
+  node.on_disk_trouble = [this](const std::string& why) {
+    if (why.empty()) return env_.host.log(LogLevel::kInfo, "storage", "the disk has room again");
+    env_.host.log(LogLevel::kError, "storage", "this node needs an operator", {{"why", why}});
+    // A sole voter counts as a copy for nobody else, and its reads are still right.
+    if (node_->has_lost_folder() && !node_->is_sole_voter()) fence_->close_for_good(why);
+  };
   const GroupOptions first{kMetaGroup, membership_.founders, node.changes_of_others(kMetaGroup)};
   node_ = std::make_unique<Node>(*node_env_, std::move(node), std::vector{first});
   feeds_ = std::make_unique<Feeds>(

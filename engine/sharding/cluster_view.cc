@@ -26,6 +26,7 @@ constexpr std::uint64_t kLongestStallMs = std::uint64_t{1} << 40;
 
 Census::Node facts_of(const NodeReport& report, const Census& census) {
   Census::Node facts{report.labels, report.max_bytes, report.used_bytes, report.evictable_bytes};
+  facts.disk = report.disk;
   for (const auto& [id, quota] : report.quotas) {
     const auto known = census.groups.find(id);
     if (known == census.groups.end() || contains(known->second.holders, report.node)) continue;
@@ -70,8 +71,9 @@ void ClusterView::start() {
   on_active();
 }
 
+// A node that has lost its folder falls silent, so that its copies are rebuilt.
 void ClusterView::run() {
-  while (true) {
+  while (!host_.has_lost_folder()) {
     disk_.observe(env_.clock.now(), host_.disk_busy_for(), options_.repair_after);
     const std::vector<NodeId> nodes = members().members();
     const ClientRequest report = make_node_request(NodeRequest::kReport, own_report().encode());
@@ -133,6 +135,7 @@ NodeReport ClusterView::own_report() const {
   NodeReport report{env_.self, options_.labels, 0, max_bytes_};
   report.volatile_log = volatile_log_;
   report.incarnation = incarnation_;
+  report.disk = host_.disk_report();
   report.disk_stall_ms = static_cast<std::uint64_t>(disk_.length().ns / milliseconds(1).ns);
   for (const Replica* replica : host_.replicas()) {
     const GroupId id = replica->group();

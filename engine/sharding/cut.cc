@@ -273,6 +273,19 @@ Result<std::unique_ptr<SnapshotReader>> take_cut(Env& env, ShardHost& host, Lost
   }
 }
 
+Result<std::unique_ptr<SnapshotReader>> take_cut_of_halted_node(Env& env, ShardHost& host) {
+  Readers readers;
+  for (Replica* replica : std::vector(host.replicas())) {
+    if (!await_applied(env, *replica, replica->protocol().status().commit, kCatchUpTimeout))
+      return cut_failure(replica->group(), "is behind at this node");
+    Result<std::unique_ptr<SnapshotReader>> reader = replica->open_snapshot();
+    if (!reader) return reader.error();
+    readers.push_back(std::move(reader).value());
+  }
+  return std::unique_ptr<SnapshotReader>(
+      std::make_unique<CutReader>(std::move(readers), KeepAlive()));
+}
+
 bool begins_cut(std::string_view bytes) {
   return bytes.starts_with(kCutMagic);
 }

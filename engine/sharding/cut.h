@@ -26,6 +26,9 @@ namespace synchrodb {
 // The rest of `*lost` is filled in as of the cut.
 Result<std::unique_ptr<SnapshotReader>> take_cut(Env& env, ShardHost& host,
                                                  LostSlots* lost = nullptr);
+// The same from the memory of a sole voter whose writer has halted. It can lock nothing, and need
+// not: no group commits any more, so together they are what a restart would have found.
+Result<std::unique_ptr<SnapshotReader>> take_cut_of_halted_node(Env& env, ShardHost& host);
 
 // Whether these first bytes of a backup are those of a cut, and not of one group's snapshot.
 bool begins_cut(std::string_view bytes);

@@ -19,6 +19,14 @@ void LocalCutPart::release() {
   if (std::exchange(holding_, false)) replica_.release_snapshots();
 }
 
+// Names the cause instead of `symptom`, if the disk is full.
+Error LocalCutPart::failure(const char* symptom) const {
+  if (!replica_.snapshot_failed()) return cut_failure(replica_.group(), symptom);
+  const std::string cause =
+      "has no room for a snapshot on the disk of node " + std::to_string(env_.self.value);
+  return cut_failure(replica_.group(), cause.c_str());
+}
+
 void LocalCutPart::pause() const {
   sleep_until(env_.fibers, env_.clock.now() + milliseconds(1));
 }
@@ -31,6 +39,7 @@ Result<> LocalCutPart::catch_up(Index index, Instant deadline) {
 }
 
 bool LocalCutPart::is_busy() const {
+  if (replica_.snapshot_failed()) return false;
   return replica_.snapshot_in_progress() && (!last_ || replica_.snapshot_index() < first_);
 }
 
@@ -42,7 +51,7 @@ Result<> LocalCutPart::await_snapshot() {
 // The state has all that was acknowledged when the last lock was taken. If it still has its own
 // lock, then all were locked at that moment, and it has not changed since.
 Result<> LocalCutPart::begin_snapshot(const TransactionId& lock, Instant deadline) {
-  if (!start_snapshot(deadline)) return cut_failure(replica_.group(), "began no snapshot");
+  if (!start_snapshot(deadline)) return failure("began no snapshot");
   if (replica_.state_machine().shards().transactions.find_lock(lock) == nullptr)
     return cut_failure(replica_.group(), "was unlocked too early (see lock-patience-ms)");
   last_ = replica_.state_machine().applied();
@@ -55,6 +64,7 @@ bool LocalCutPart::start_snapshot(Instant deadline) {
     const bool making = replica_.snapshot_in_progress();
     const bool begun = making ? requested : replica_.snapshot_index() >= first_;
     if (begun && !replica_.mid_command()) return true;
+    if (requested && replica_.snapshot_failed()) break;
     if (!making && !std::exchange(requested, true)) replica_.request_snapshot();
   }
   return false;
@@ -63,10 +73,10 @@ bool LocalCutPart::start_snapshot(Instant deadline) {
 Result<std::unique_ptr<SnapshotReader>> LocalCutPart::open_snapshot() {
   while (is_busy()) pause();
   Result<std::unique_ptr<SnapshotReader>> opened = replica_.open_snapshot();
-  if (!opened) return opened;
+  if (!opened) return replica_.snapshot_failed() ? failure("has no snapshot") : opened.error();
   const Index index = opened.value()->meta().index;
   if (index >= first_ && index <= last_) return opened;
-  return cut_failure(replica_.group(), "has not kept its snapshot");
+  return failure("has not kept its snapshot");
 }
 
 }  // namespace synchrodb

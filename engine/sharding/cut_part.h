@@ -42,6 +42,7 @@ class LocalCutPart final : public CutPart {
   void release();
 
  private:
+  Error failure(const char* symptom) const;
   void pause() const;
   bool start_snapshot(Instant deadline);
 

@@ -48,6 +48,7 @@ std::string NodeReport::encode() const {
   put_varint(disk_stall_ms, out);
   put_varint(evictable_bytes, out);
   for (const auto& [id, group] : led) put_varint(group.evictable_bytes, out);
+  if (disk.known()) disk.put(out);
   return out;
 }
 
@@ -72,6 +73,7 @@ std::optional<NodeReport> NodeReport::decode(std::string_view bytes) {
     report.evictable_bytes = in.varint();
     for (auto& [id, group] : report.led) group.evictable_bytes = in.varint();
   }
+  if (!in.at_end()) report.disk = DiskReport::read(in);
   if (!in.ok() || !report.node) return std::nullopt;
   return report;
 }

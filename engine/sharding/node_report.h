@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "consensus/configuration.h"
+#include "engine/placement/disk_report.h"
 #include "engine/placement/placement.h"
 
 namespace synchrodb {
@@ -43,6 +44,9 @@ struct NodeReport {
   std::uint64_t incarnation = 0;      // differs after each start; 0: unknown
   std::uint64_t disk_stall_ms = 0;    // for how long its disk has been hanging; 0: it works
   std::uint64_t evictable_bytes = 0;  // a part of `used_bytes`
+
+  // Release 0.4.0 neither sends nor reads this. It is left out where it is unknown.
+  DiskReport disk = {};
 
   std::string encode() const;
   // Hostile input is safe.

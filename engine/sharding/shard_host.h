@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "engine/env/env.h"
+#include "engine/placement/disk_report.h"
 #include "engine/placement/shard_state.h"
 #include "engine/replica/replica.h"
 #include "engine/router/client.h"
@@ -40,6 +41,10 @@ class ShardHost {
   virtual GroupSummary summary(std::size_t position) const = 0;
   // For how long the node's disk has been at one write or sync; zero: it is idle.
   virtual Duration disk_busy_for() const = 0;
+  // As of a second ago at most.
+  virtual DiskReport disk_report() const = 0;
+  // The node's data is in its memory alone, and it writes nothing any more.
+  virtual bool has_lost_folder() const = 0;
   // The option `replica-move-rate`, in bytes a second; 0: no limit.
   virtual std::uint64_t replica_move_rate() const = 0;
   // Starts the groups that the meta group's directory has added. Parks.

@@ -28,6 +28,9 @@ class HardStateStore {
   // By group; those that never voted nor saw a term are absent.
   std::map<GroupId, HardState> states() const;
 
+  // False: the files may grow with the group's first change.
+  bool has_slot(GroupId group) const { return slot_of_.contains(group); }
+
   // Durable when it returns ok.
   Result<> write(const std::vector<std::pair<GroupId, HardState>>& changes);
 

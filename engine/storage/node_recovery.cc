@@ -40,6 +40,12 @@ Result<std::map<GroupId, DurableState>> NodeStorage::recover() {
 
 Result<std::map<GroupId, DurableState>> NodeStorage::recover_all() {
   Result<std::vector<std::string>> names = disk_.list();
+  // Mending the hard state may take room already.
+  if (names && !space_.has_room(space_.left_by_log())) {
+    if (Result<> r = snapshots_.remove_unfinished(names.value()); !r) return r.error();
+    await_room(space_.left_by_log());
+    names = disk_.list();
+  }
   if (!names) return names.error();
   std::vector<std::uint64_t> segments;
   for (const std::string& name : names.value()) {
@@ -118,10 +124,11 @@ void NodeStorage::encode_last_batch_again(const std::vector<Record>& records,
 Result<> NodeStorage::start_fresh_segment(const LogRecovery& log, std::vector<GroupId> rewrite) {
   builder_.clear();
   const std::uint64_t segment = wal_.next_segment();
-  const std::vector<GroupId> copies = choose_copies(std::move(rewrite), options_.segment_bytes / 2);
+  const std::vector<GroupId> copies =
+      choose_copies(std::move(rewrite), copy_budget(options_.segment_bytes / 2));
   encode_last_batch_again(log.last_batch(), copies, segment);
   const std::uint64_t head = encode_epilogue(segment, copies);
-  if (Result<> r = wal_.rotate(builder_.length()); !r) return r;
+  if (Result<> r = rotate(); !r) return r;
   if (Result<> r = wal_.write(builder_); !r) return r;
   needs_confirmation_ = true;
   // Damaged segments are not used again.

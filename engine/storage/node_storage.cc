@@ -44,6 +44,11 @@ Result<> NodeStorage::keep(Result<> result) {
   return result;
 }
 
+Result<> NodeStorage::keep_unless_no_space(Result<> result) {
+  if (!result && result.error().code == ErrorCode::kNoSpace) return result;
+  return keep(std::move(result));
+}
+
 Result<> NodeStorage::refuse() const {
   return Error{ErrorCode::kIo, "storage failed earlier: " + failed_->message};
 }
@@ -81,12 +86,16 @@ Result<> NodeStorage::write_together(Batches batches, std::vector<StagedSnapshot
 
 Result<> NodeStorage::write_hard_states(Batches batches) {
   std::vector<std::pair<GroupId, HardState>> changes;
+  std::uint64_t new_slots = 0;
   for (const GroupBatch& b : batches) {
     if (!b.batch.hard_state) continue;
     changes.emplace_back(b.group, *b.batch.hard_state);
     groups_.try_emplace(b.group);
+    if (!hard_states_.has_slot(b.group)) ++new_slots;
   }
   if (changes.empty()) return {};
+  constexpr std::uint64_t kFileSystemBlock = 4096;
+  if (new_slots > 0) await_room(2 * (new_slots * kSector + kFileSystemBlock));
   return hard_states_.write(changes);
 }
 
@@ -144,10 +153,10 @@ Result<> NodeStorage::commit() {
   const std::uint64_t segment = rotate ? wal_.next_segment() : wal_.segment();
   for (const Touched& t : touched_) groups_[t.group].note_run(t.first, segment);
   if (rotate) {
-    std::vector<GroupId> due =
-        groups_that_pin_too_much(groups_, segment, options_.segment_bytes, kMaxCopiedToFreeSpace);
+    std::vector<GroupId> due = groups_that_pin_too_much(groups_, segment, options_.segment_bytes,
+                                                        copy_budget(kMaxCopiedToFreeSpace));
     const std::uint64_t budget = std::min<std::size_t>(options_.segment_bytes / 8, kMostCopied);
-    return commit_to_new_segment(choose_copies(std::move(due), budget));
+    return commit_to_new_segment(choose_copies(std::move(due), copy_budget(budget)));
   }
   if (Result<> r = wal_.write(builder_); !r) return r;
   needs_confirmation_ = true;
@@ -159,7 +168,7 @@ Result<> NodeStorage::commit_to_new_segment(const std::vector<GroupId>& copies) 
   if (defect(Defect::kSegmentFreedTooEarly)) {
     if (Result<> r = wal_.release_below(head, true); !r) return r;
   }
-  if (Result<> r = wal_.rotate(builder_.length()); !r) return r;
+  if (Result<> r = rotate(); !r) return r;
   if (Result<> r = wal_.write(builder_); !r) return r;
   needs_confirmation_ = true;
   return wal_.release_below(head, true);
@@ -231,21 +240,27 @@ bool NodeStorage::pins_retired_segment(const GroupLog& log) const {
   return oldest && wal_.is_retired(*oldest);
 }
 
+bool NodeStorage::is_purged_by_copy(const GroupLog& log) const {
+  return log.bytes() <= copy_budget(kLongestPurgedLog);
+}
+
 std::vector<GroupId> NodeStorage::begin_purge() {
   wal_.retire_segments();
   std::vector<GroupId> too_long;
   for (const auto& [group, log] : groups_) {
-    if (log.bytes() > kLongestPurgedLog) too_long.push_back(group);
+    if (!is_purged_by_copy(log)) too_long.push_back(group);
   }
   return too_long;
 }
 
 bool NodeStorage::can_purge() const {
   if (failed_ || !wal_.has_retired_segments()) return false;
+  // The old files go only after the new ones are written.
+  if (space_.free_bytes() < space_.left_by_new_copy()) return false;
   bool waits_for_snapshot = false;
   for (const auto& [group, log] : groups_) {
     if (!pins_retired_segment(log)) continue;
-    if (log.bytes() <= kLongestPurgedLog) return true;
+    if (is_purged_by_copy(log)) return true;
     waits_for_snapshot = true;
   }
   return !waits_for_snapshot;
@@ -257,7 +272,7 @@ Result<> NodeStorage::purge() {
   std::vector<GroupId> copies;
   std::uint64_t bytes = 0;
   for (const auto& [group, log] : groups_) {
-    if (!pins_retired_segment(log) || log.bytes() > kLongestPurgedLog) continue;
+    if (!pins_retired_segment(log) || !is_purged_by_copy(log)) continue;
     if (!copies.empty() && bytes + log.bytes() > options_.segment_bytes / 2) break;
     copies.push_back(group);
     bytes += log.bytes();
@@ -269,17 +284,20 @@ Result<> NodeStorage::purge() {
 Result<> NodeStorage::begin_snapshot(GroupId group, const SnapshotMeta& meta) {
   SYNCHRODB_ASSERT(recovered_, "recover() comes first");
   if (failed_) return refuse();
-  return keep(snapshots_.begin(group, meta));
+  return keep_unless_no_space(snapshots_.begin(group, meta));
 }
 
 Result<> NodeStorage::extend_snapshot(GroupId group, std::string_view state) {
   if (failed_) return refuse();
-  return keep(snapshots_.extend(group, state));
+  return keep_unless_no_space(snapshots_.extend(group, state));
 }
 
 Result<> NodeStorage::finish_snapshot(GroupId group) {
   if (failed_) return refuse();
+  if (!snapshots_.is_saving(group)) return no_room_for_snapshot();
   Result<bool> current = snapshots_.finish(group);
+  // Once the file is whole, its renaming may have begun.
+  if (!current && snapshots_.is_saving(group)) return keep_unless_no_space(current.error());
   if (!current) return keep(current.error());
   // Recovered entries begin right after the snapshot, so nothing before it needs to stay; its
   // segments go at the next rotation.

@@ -22,14 +22,16 @@ class NodeStorage : public Storage {
         buggify_(buggify),
         observer_(observer),
         options_(options),
+        space_(disk, options.segment_bytes),
         hard_states_(disk),
-        snapshots_(disk, buggify),
+        snapshots_(disk, buggify, space_),
         wal_(disk, buggify, options),
         builder_([this] { let_others_run(); }) {}
 
   Result<std::map<GroupId, DurableState>> recover() override;
   Result<> write(const std::vector<GroupBatch>& batches,
                  std::vector<StagedSnapshot>& staged) override;
+  FreeSpace& free_space() override { return space_; }
   Result<> confirm() override;
   bool needs_confirmation() const override { return !failed_ && needs_confirmation_; }
   std::vector<GroupId> begin_purge() override;
@@ -53,7 +55,18 @@ class NodeStorage : public Storage {
 
   // Remembers a failure for good.
   Result<> keep(Result<> result);
+  // The same, unless it is a lack of space, which has harmed only a snapshot that is not finished.
+  Result<> keep_unless_no_space(Result<> result);
   Result<> refuse() const;
+
+  // Gives up unfinished snapshots if the disk has less room than `bytes`. True: now it has as much.
+  bool make_room(std::uint64_t bytes);
+  // The same, and waits for others to free what is still lacking.
+  void await_room(std::uint64_t bytes);
+  // Begins the segment for the batch that has been built; a short one, if the disk is nearly full.
+  Result<> rotate();
+  // Of so many bytes that could be copied forward, those that the disk can well take.
+  std::uint64_t copy_budget(std::uint64_t bytes) const;
 
   Result<std::map<GroupId, DurableState>> recover_all();
   // Fills `state`; true if the log on disk must be rewritten.
@@ -76,6 +89,7 @@ class NodeStorage : public Storage {
   // Writes the batch as the first of a new segment, with the logs of `copies`, which are sorted.
   Result<> commit_to_new_segment(const std::vector<GroupId>& copies);
   bool pins_retired_segment(const GroupLog& log) const;
+  bool is_purged_by_copy(const GroupLog& log) const;
 
   // Ends the first batch of a new segment: copies the logs of `copies`, says where all the others
   // stand, which faults are open, and where the log now begins; that is returned.
@@ -89,6 +103,7 @@ class NodeStorage : public Storage {
   Buggify& buggify_;
   Observer& observer_;
   StorageOptions options_;
+  FreeSpace space_;
   HardStateStore hard_states_;
   SnapshotStore snapshots_;
   Wal wal_;

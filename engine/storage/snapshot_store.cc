@@ -1,6 +1,7 @@
 #include "engine/storage/snapshot_store.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "consensus/assert.h"
 #include "consensus/defects.h"
@@ -48,7 +49,15 @@ Result<std::unique_ptr<SnapshotReader>> reader_of(std::unique_ptr<File> file) {
   return std::unique_ptr<SnapshotReader>(std::move(reader).value());
 }
 
+bool is_last_piece(const SnapshotPiece& piece) {
+  return piece.offset + (piece.data ? piece.data->size() : 0) >= piece.total;
+}
+
 }  // namespace
+
+Error no_room_for_snapshot() {
+  return {ErrorCode::kNoSpace, "the disk has no room for a snapshot"};
+}
 
 Result<std::map<GroupId, std::vector<SnapshotCandidate>>> SnapshotStore::examine(
     const std::vector<std::string>& names) {
@@ -130,6 +139,23 @@ Result<SnapshotFileWriter> SnapshotStore::create(const std::string& name, GroupI
                             read_back);
 }
 
+Result<> SnapshotStore::append(SnapshotFileWriter& file, std::string_view state) {
+  if (!space_.has_room(state.size() + space_.left_by_snapshot())) return no_room_for_snapshot();
+  return file.append(state);
+}
+
+// A file that cannot be removed is overwritten by the next attempt, or goes at the next start.
+bool SnapshotStore::give_up_unfinished() {
+  std::vector<GroupId> arriving;
+  for (const auto& [group, staging] : staging_) {
+    if (!staging.complete) arriving.push_back(group);
+  }
+  const bool any = !arriving.empty() || !saving_.empty();
+  for (const GroupId group : arriving) give_up_staging(group);
+  while (!saving_.empty()) std::ignore = abandon(GroupId(saving_.begin()->first));
+  return any;
+}
+
 // ---- made here ---------------------------------------------------------------------------------
 
 Result<> SnapshotStore::begin(GroupId group, const SnapshotMeta& meta) {
@@ -141,7 +167,7 @@ Result<> SnapshotStore::begin(GroupId group, const SnapshotMeta& meta) {
 }
 
 Result<> SnapshotStore::extend(GroupId group, std::string_view state) {
-  return saving_.at(group).append(state);
+  return is_saving(group) ? append(saving_.at(group), state) : no_room_for_snapshot();
 }
 
 Result<bool> SnapshotStore::finish(GroupId group) {
@@ -166,6 +192,25 @@ Result<> SnapshotStore::abandon(GroupId group) {
 
 Result<std::optional<StagedSnapshot>> SnapshotStore::stage(GroupId group,
                                                            const SnapshotPiece& piece) {
+  if (piece.offset == 0) given_up_.erase(group);
+  if (!given_up_.contains(group)) {
+    Result<std::optional<StagedSnapshot>> kept = keep_piece(group, piece);
+    if (kept || kept.error().code != ErrorCode::kNoSpace || defect(Defect::kCopyFillsDisk))
+      return kept;
+    give_up_staging(group);
+  }
+  if (!is_last_piece(piece)) return std::optional<StagedSnapshot>();
+  return std::optional(StagedSnapshot{group, piece.meta, false});
+}
+
+void SnapshotStore::give_up_staging(GroupId group) {
+  staging_.erase(group);
+  given_up_.insert(group);
+  std::ignore = disk_.remove(staging_name(group));
+}
+
+Result<std::optional<StagedSnapshot>> SnapshotStore::keep_piece(GroupId group,
+                                                                const SnapshotPiece& piece) {
   auto it = staging_.find(group);
   const bool same = it != staging_.end() && it->second.file.meta() == piece.meta &&
                     it->second.total == piece.total;
@@ -181,8 +226,7 @@ Result<std::optional<StagedSnapshot>> SnapshotStore::stage(GroupId group,
     if (r.error().code != ErrorCode::kCorrupt) return r.error();
     s.broken = true;
   }
-  const bool last = piece.offset + (piece.data ? piece.data->size() : 0) >= piece.total;
-  if (!last) return std::optional<StagedSnapshot>();
+  if (!is_last_piece(piece)) return std::optional<StagedSnapshot>();
   s.complete = !s.broken && !buggify_.buggify("snapshot.arrives-damaged");
   const bool intact = s.complete;
   if (!intact) staging_.erase(it);
@@ -200,7 +244,7 @@ Result<> SnapshotStore::take(Staging& s, const SnapshotPiece& piece) {
   }
   const std::uint64_t end = piece.offset + data.size();
   if (end > received) {
-    if (Result<> r = s.file.append(data.substr(received - piece.offset)); !r) return r;
+    if (Result<> r = append(s.file, data.substr(received - piece.offset)); !r) return r;
   }
   return end == piece.total ? s.file.finish() : Result<>();
 }

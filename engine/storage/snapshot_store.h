@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,9 +24,12 @@ struct SnapshotCandidate {
   bool intact = false;
 };
 
+Error no_room_for_snapshot();
+
 class SnapshotStore {
  public:
-  SnapshotStore(Disk& disk, Buggify& buggify) : disk_(disk), buggify_(buggify) {}
+  SnapshotStore(Disk& disk, Buggify& buggify, FreeSpace& space)
+      : disk_(disk), buggify_(buggify), space_(space) {}
 
   // Checks every snapshot among `names` in full; newest first for each group.
   Result<std::map<GroupId, std::vector<SnapshotCandidate>>> examine(
@@ -44,10 +48,15 @@ class SnapshotStore {
   // True if it is the current one now.
   Result<bool> finish(GroupId group);
   Result<> abandon(GroupId group);
+  bool is_saving(GroupId group) const { return saving_.contains(group); }
+  // Removes the snapshots that are being made or are still arriving, as if they had found no room.
+  // False: there was none.
+  bool give_up_unfinished();
 
   // Keeps a piece. What has arrived is synced and read back against the checksums taken on arrival
   // step by step, and the whole file is durable with the last piece; only then is anything
-  // promised: a crash forgets staged pieces.
+  // promised: a crash forgets staged pieces. A snapshot that finds no room is removed at once, and
+  // is reported as not intact with its last piece.
   Result<std::optional<StagedSnapshot>> stage(GroupId group, const SnapshotPiece& piece);
   // The staged snapshot becomes the current one, durably.
   Result<> install(GroupId group, const SnapshotMeta& meta);
@@ -72,14 +81,19 @@ class SnapshotStore {
   // An empty file of this name, ready to take a snapshot.
   Result<SnapshotFileWriter> create(const std::string& name, GroupId group,
                                     const SnapshotMeta& meta, bool read_back);
+  Result<std::optional<StagedSnapshot>> keep_piece(GroupId group, const SnapshotPiece& piece);
   Result<> take(Staging& staging, const SnapshotPiece& piece);
+  Result<> append(SnapshotFileWriter& file, std::string_view state);
+  void give_up_staging(GroupId group);
   Result<> make_current(GroupId group, const SnapshotMeta& meta, const std::string& temporary);
 
   Disk& disk_;
   Buggify& buggify_;
+  FreeSpace& space_;
   std::map<GroupId, Current> current_;
   std::map<GroupId, SnapshotFileWriter> saving_;
   std::map<GroupId, Staging> staging_;
+  std::set<GroupId> given_up_;  // their pieces are thrown away until a snapshot begins anew
 };
 
 }  // namespace synchrodb::storage

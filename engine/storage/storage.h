@@ -13,6 +13,7 @@
 #include "engine/env/buggify.h"
 #include "engine/env/disk.h"
 #include "engine/env/observer.h"
+#include "engine/storage/free_space.h"
 
 namespace synchrodb {
 
@@ -37,7 +38,7 @@ struct GroupBatch {
 struct StagedSnapshot {
   GroupId group;
   SnapshotMeta meta;
-  bool intact = false;  // the whole file's checksum matched
+  bool intact = false;  // the whole file found room, and its checksum matched
 };
 
 // A snapshot that is open for reading: it stays readable when a newer one has replaced it. One
@@ -71,6 +72,11 @@ class Storage {
   // Called at intervals while a large batch is encoded or a long log is trimmed. It may park, as
   // the disk does.
   std::function<void()> let_others_run = [] {};
+  // Called again and again while the log lacks so many bytes of room, also during recover(). It may
+  // park. False: the storage tries to write nevertheless, and will probably fail.
+  std::function<bool(std::uint64_t lacking)> wait_for_room = [](std::uint64_t) { return false; };
+  // From any fiber.
+  virtual FreeSpace& free_space() = 0;
 
   // Records durably that all that was written before has been synced (see confirm_after).
   virtual Result<> confirm() = 0;
@@ -88,6 +94,7 @@ class Storage {
 
   // A new snapshot of the group, written beside the current one, piece by piece, between other
   // writes: each call does bounded work, syncs included. One at a time for each group.
+  // kNoSpace need not be final here: the node goes on if abandon_snapshot() succeeds afterwards.
   virtual Result<> begin_snapshot(GroupId group, const SnapshotMeta& meta) = 0;
   virtual Result<> extend_snapshot(GroupId group, std::string_view state) = 0;
   // All of it is there: synced, renamed, directory synced, the old one removed; entries up to

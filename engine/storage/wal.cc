@@ -57,14 +57,18 @@ Result<std::unique_ptr<File>> Wal::created(std::uint32_t sectors) {
   return disk_.open(name, Disk::Mode::kMustExist);
 }
 
-Result<> Wal::rotate(std::uint64_t payload) {
+Result<> Wal::rotate(std::uint64_t payload, const ChooseSize& choose_size) {
   std::uint64_t usual = segment_sectors_;
   if (buggify_.buggify("wal.short-segment")) usual = kFewestSegmentSectors;
   const std::uint64_t needed = kSegmentHeaderSectors + sectors_for(payload);
-  const auto sectors = static_cast<std::uint32_t>(std::max(usual, needed));
+  auto sectors = static_cast<std::uint32_t>(std::max(usual, needed));
   Result<std::unique_ptr<File>> file = recycled(sectors);
   const bool used_before = file && file.value() != nullptr;
-  if (file && !used_before) file = created(sectors);
+  if (file && !used_before) {
+    const std::uint64_t least = std::max<std::uint64_t>(needed, kFewestSegmentSectors);
+    sectors = static_cast<std::uint32_t>(choose_size(least * kSector, sectors * kSector) / kSector);
+    file = created(sectors);
+  }
   if (!file) return file.error();
   if (!defect(Defect::kSegmentNameNotSynced)) {
     if (Result<> r = disk_.sync_directory(); !r) return r;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -31,9 +32,11 @@ class Wal {
   std::uint64_t next_segment() const { return highest_segment_ + 1; }
   std::size_t live_segments() const { return files_.size(); }
 
+  // Chooses the bytes of a file that has to be made, between these two bounds. It may park.
+  using ChooseSize = std::function<std::uint64_t(std::uint64_t least, std::uint64_t usual)>;
   // Makes next_segment() the current one, large enough for a batch of `payload`. The current one is
   // left as it is, whatever fails.
-  Result<> rotate(std::uint64_t payload);
+  Result<> rotate(std::uint64_t payload, const ChooseSize& choose_size);
   // Writes the batch and syncs.
   Result<> write(BatchBuilder& batch);
   // Segments below `head` are dead: a durable head record says so. They go oldest first; those of

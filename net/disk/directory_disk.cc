@@ -120,12 +120,16 @@ Result<std::unique_ptr<File>> DirectoryDisk::open(std::string_view name, Mode mo
   WorkerThread& lane = lane_of(name);
   Opened opened;
   const std::string path(name);
+  // The entry is made first, so that a removal or renaming that comes meanwhile ends it.
+  const bool first = is_essential(name) && essential_.try_emplace(path, kNotYetKnown).second;
   loop_.beside(lane, [&] {
     reclaimer_.with_room([&] {
       opened = open_file(directory_.get(), path, mode);
       return opened.error;
     });
   });
+  if (first && opened.error != 0) essential_.erase(path);
+  if (first && essential_.contains(path)) essential_[path] = opened.status.st_ino;
   if (opened.error != 0) return error("opening", name, opened.error);
   if (!S_ISREG(opened.status.st_mode)) {
     return Error{ErrorCode::kInvalid, path + " in " + folder_ + " is not a regular file"};
@@ -175,6 +179,8 @@ Result<> DirectoryDisk::rename(std::string_view from, std::string_view to) {
   InodeNumber moved = 0;
   InodeNumber replaced = 0;
   int failure = 0;
+  const auto expected = essential_.extract(source);
+  essential_.erase(target);
   loop_.beside(lane_of(from), [&] {
     const int directory = directory_.get();
     moved = inode_of(directory, source);
@@ -184,7 +190,9 @@ Result<> DirectoryDisk::rename(std::string_view from, std::string_view to) {
     if (::renameat(directory, source.c_str(), directory, target.c_str()) != 0) failure = errno;
     reclaimer_.close(std::move(held));
   });
+  if (failure == ENOENT && expected) essential_[source] = expected.mapped();
   if (failure != 0) return error("renaming", source + " to " + target, failure);
+  if (is_essential(target)) essential_[target] = moved;
   if (replaced != moved) forget(replaced);
   if (auto it = files_.find(moved); it != files_.end()) it->second->rename(target);
   return {};
@@ -195,6 +203,7 @@ Result<> DirectoryDisk::remove(std::string_view name) {
   const std::string path(name);
   InodeNumber removed = 0;
   int failure = 0;
+  const auto expected = essential_.extract(path);
   loop_.beside(lane_of(name), [&] {
     removed = inode_of(directory_.get(), path);
     // While the file is held open only its name goes, so the log does not wait for its blocks.
@@ -202,6 +211,7 @@ Result<> DirectoryDisk::remove(std::string_view name) {
     if (::unlinkat(directory_.get(), path.c_str(), 0) != 0) failure = errno;
     reclaimer_.close(std::move(held));
   });
+  if (failure == ENOENT && expected) essential_[path] = expected.mapped();
   if (failure != 0) return error("removal", name, failure);
   forget(removed);
   return {};

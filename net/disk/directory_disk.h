@@ -39,12 +39,19 @@ class DirectoryDisk final : public Disk {
   Result<> rename(std::string_view from, std::string_view to) override;
   Result<> remove(std::string_view name) override;
   Result<> sync_directory() override;
+  bool is_shared() const override { return true; }
+  // What a process without privileges may use of the file system. A quota does not show here.
+  std::optional<DiskSpace> space(std::uint64_t wanted) override;
+  // The folder's path must still lead to this folder, and each essential file (is_essential) that
+  // has been opened must still have its name.
+  std::string find_loss() override;
 
   const std::string& folder() const { return folder_; }
 
  private:
   friend class DirectoryFile;
   using InodeNumber = std::uint64_t;
+  static constexpr InodeNumber kNotYetKnown = 0;
 
   DirectoryDisk(Loop& loop, std::string folder, Descriptor directory, Descriptor lock);
 
@@ -64,6 +71,8 @@ class DirectoryDisk final : public Disk {
   // What is open or must stay so. By inode: a name may change, and a number cannot be used anew
   // while we hold a descriptor of it.
   std::map<InodeNumber, std::unique_ptr<OpenFile>> files_;
+  // A name leaves before this process takes it away, so whatever is missing was taken by others.
+  std::map<std::string, InodeNumber> essential_;
   std::optional<Error> directory_failed_;
 };
 

@@ -54,6 +54,10 @@ class FaultyDisk final : public Disk {
   Result<> rename(std::string_view from, std::string_view to) override;
   Result<> remove(std::string_view name) override;
   Result<> sync_directory() override;
+  // These tell of the disk below, so an injected lack of space is an error that nobody foresees.
+  bool is_shared() const override { return below_.is_shared(); }
+  std::optional<DiskSpace> space(std::uint64_t wanted) override { return below_.space(wanted); }
+  std::string find_loss() override { return below_.find_loss(); }
 
  private:
   friend class FaultyFile;

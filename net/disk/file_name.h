@@ -28,4 +28,11 @@ inline bool is_bulk(std::string_view name) {
          name.starts_with("staging-");
 }
 
+// Whether a node that starts without this file has lost data, votes or its identity. The other
+// files are temporary, or copies that the node makes again.
+inline bool is_essential(std::string_view name) {
+  return (name.starts_with("wal-") && name != "wal-new") || name.starts_with("snapshot-") ||
+         name.starts_with("hard-state-") || name == "node-identity" || name == "folder-id";
+}
+
 }  // namespace synchrodb::net

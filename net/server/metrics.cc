@@ -172,6 +172,12 @@ void add_disk(Families& out, const Writer& writer) {
   out.gauge("synchrodb_disk_pending_sync_seconds",
             "For how long the disk has been at the write that is under way; 0: none is.",
             seconds_of(writer.busy_for(monotonic_now())));
+  if (const std::optional<DiskSpace>& space = writer.free_space().last()) {
+    out.gauge("synchrodb_disk_free_bytes", "What is left of the data folder's file system.",
+              static_cast<double>(space->free_bytes));
+    out.gauge("synchrodb_disk_total_bytes", "The size of that file system.",
+              static_cast<double>(space->total_bytes));
+  }
 }
 
 void add_replica(Families& out, const Replica& replica) {

@@ -253,7 +253,8 @@ Result<> SimDisk::write(const std::shared_ptr<Inode>& inode, std::uint64_t offse
   }
   const std::uint64_t end = offset + bytes.size();
   if (end > inode->size() && bytes_used() + (end - inode->size()) > options_.capacity) {
-    write_failed_ = true;
+    const std::string name = name_of_inode(*inode);
+    if (!name.starts_with("saving-") && !name.starts_with("staging-")) write_failed_ = true;
     return no_space();
   }
   feed(kWrite, hash_mix(inode->number() ^ (offset << 8), bytes.size()));
@@ -373,6 +374,13 @@ std::uint64_t SimDisk::bytes_used() const {
   std::uint64_t sum = 0;
   for (const auto& [name, inode] : names_) sum += inode->size();
   return sum;
+}
+
+std::optional<DiskSpace> SimDisk::space(std::uint64_t) {
+  check_attached(incarnation_);
+  if (!options_.tells_space) return std::nullopt;
+  return DiskSpace{options_.capacity - std::min(bytes_used(), options_.capacity),
+                   options_.capacity};
 }
 
 std::size_t SimDisk::memory() const {

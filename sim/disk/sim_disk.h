@@ -47,6 +47,8 @@ struct DiskOptions {
   Latency sync{microseconds(100), microseconds(100)};
   // Of all files together. They count by their sizes, and preallocated ones are large and sparse.
   std::uint64_t capacity = std::uint64_t{8} << 30;
+  // Whether the process may ask how much of that is free. Otherwise a full disk surprises it.
+  bool tells_space = false;
   // Faults, offered to each operation. ppm: parts per million.
   std::int64_t slow_percent = 100;  // of the latencies above (kDiskLatency when above 100)
   std::uint64_t stall_ppm = 0;      // an operation takes `stall` (mean of an exponential) longer
@@ -90,6 +92,8 @@ class SimDisk final : public Disk {
   Result<> rename(std::string_view from, std::string_view to) override;
   Result<> remove(std::string_view name) override;
   Result<> sync_directory() override;
+  bool is_shared() const override { return options_.tells_space; }
+  std::optional<DiskSpace> space(std::uint64_t wanted) override;
 
   // ---- The world's view.
   // Null: no file has this name.
@@ -137,7 +141,8 @@ class SimDisk final : public Disk {
 
   // One of the things that a loss of power could leave now. This disk stays as it is.
   DiskImage image_after_crash(RandomStream& random) const;
-  // Whether a write has returned an error since boot().
+  // Whether a write has returned an error since boot(). A lack of room for an unfinished snapshot
+  // does not count, since the process may give that up and go on.
   bool write_failed() const { return write_failed_; }
   // Called when a sync is about to take effect; must not park.
   std::function<void()> before_sync;

@@ -470,6 +470,10 @@ constexpr std::array kDefectNames{
     DefectName{Defect::kCopiedFolderLetIn, "copied-folder-let-in",
                "nodes let in a second process that runs with an old copy of a member's folder",
                "cockroach#29524, consul#13037"},
+    DefectName{Defect::kCopyFillsDisk, "copy-fills-disk",
+               "a node takes a copy without regard to its free disk space, and ends when the copy "
+               "does not fit",
+               "SynchroDB 0.4"},
 };
 static_assert(kDefectNames.size() == static_cast<std::size_t>(Defect::kCount));
 

@@ -65,7 +65,7 @@ def test_slow_disks_cost_no_leader(cluster_of, seed, delay_ms):
 
 
 def test_a_real_small_disk_fills_up(cluster_of, seed):
-    with cluster_of(3) as cluster:
+    with cluster_of(3, fault_injection=False) as cluster:
         victim = cluster.followers()[0]
         node = cluster.nodes[victim]
         cluster.terminate(victim)
@@ -88,12 +88,11 @@ def test_a_real_small_disk_fills_up(cluster_of, seed):
                 # It wrote to preallocated space so far: its log has to grow.
                 big = "x" * 65536
                 others = [cluster.nodes[i] for i in cluster.nodes if i != victim]
-                cluster.wait(lambda: others[0].call("SET", "big", big) and not node.alive,
-                             "the full node has ended")
-                assert "No space left on device" in node.log()
+                cluster.wait(lambda: others[0].call("SET", "big", big)
+                             and "its disk is full" in node.log(), "the full node waits")
                 load.run_for(writes=20)
                 filler.unlink()
-                cluster.restart(victim)
+                cluster.wait_until_level()
                 load.run_for(writes=20)
             print(load.verify())
         finally:

@@ -5,6 +5,7 @@
 
 #include "consensus/defects.h"
 #include "engine/env/knob.h"
+#include "engine/placement/slot_map.h"
 #include "engine/replica/driver/log_totals.h"
 #include "engine/replica/driver/successor.h"
 
@@ -16,6 +17,8 @@ namespace {
 const SizeKnob kMaxGated{"gated-messages", 4096, 1};
 const TimeKnob kStalledAfter{"disk-stalled-ms", seconds(2), milliseconds(20)};
 const TimeKnob kBetweenHandovers{"stalled-handover-pause-ms", seconds(3), milliseconds(50)};
+// A leader that still wants to send a copy offers it again well within this time.
+constexpr Duration kRefusalLasts = seconds(10);
 
 // A reply asks for the next piece: gated until `batch` is written, it slows the sender to the pace
 // of the disk.
@@ -62,7 +65,8 @@ void RaftDriver::take_messages(const Now& now) {
   heard_.clear();
   stepping_.swap(inbox_);
   for (auto& [from, message] : stepping_) {
-    if (!must_drop(now, message)) protocol_.step(now, from, std::move(message));
+    if (must_drop(now, message) || refuse_without_room(now, message)) continue;
+    protocol_.step(now, from, std::move(message));
   }
   stepping_.clear();
   // After the messages, whose last heartbeat would undo the hint.
@@ -75,6 +79,36 @@ bool RaftDriver::must_drop(const Now& now, const Message& message) const {
   if (std::holds_alternative<TimeoutNow>(message)) return disk_is_stalled(now);
   return std::holds_alternative<SnapshotChunk>(message) &&
          (snapshots_.must_load() || disk_is_stalled(now));
+}
+
+// The free space that it takes to begin a snapshot, or to go on with a new copy that arrives as a
+// log; 0 for other messages. Every node needs the first group, whether or not it votes there.
+std::uint64_t RaftDriver::room_to_take(const Message& message) const {
+  const FreeSpace& space = writer_.free_space();
+  const auto is_new_copy = [this] {
+    return group_ != kMetaGroup && !protocol_.configuration().is_voter(env_.self);
+  };
+  if (const auto* append = std::get_if<AppendRequest>(&message)) {
+    const bool behind =
+        !append->entries.empty() && append->entries.back()->index() < append->commit;
+    return behind && is_new_copy() ? space.left_by_new_copy() : 0;
+  }
+  const auto* chunk = std::get_if<SnapshotChunk>(&message);
+  if (chunk == nullptr || chunk->offset > 0 || chunk->meta.index <= protocol_.status().commit)
+    return 0;
+  // It takes the place of what has arrived before. Its size comes from the network.
+  const std::uint64_t growth = chunk->total - std::min(snapshots_.received(), chunk->total);
+  return std::min(growth, space.free_bytes()) +
+         (is_new_copy() ? space.left_by_new_copy() : space.left_by_snapshot());
+}
+
+// The leader repeats such a message, so the copy goes on once there is room.
+bool RaftDriver::refuse_without_room(const Now& now, const Message& message) {
+  const std::uint64_t needed = writer_.free_space().last() ? room_to_take(message) : 0;
+  if (needed == 0 || defect(Defect::kCopyFillsDisk)) return false;
+  const bool refuses = needed > writer_.free_space().free_bytes();
+  refuses_copy_until_ = refuses ? now.mono + kRefusalLasts : now.mono;
+  return refuses;
 }
 
 void RaftDriver::time_out_if_due(const Now& now) {

@@ -4,6 +4,7 @@
 // caller of drain().
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <utility>
 #include <vector>
@@ -21,6 +22,8 @@ class SnapshotTransfers {
   virtual void send(const SnapshotSend& send) = 0;
   // A piece has come in; it is on its way to the writer as well.
   virtual void receive(const SnapshotPiece& piece) = 0;
+  // Of the snapshot that is on its way to this node, in bytes.
+  virtual std::uint64_t received() const = 0;
   // A whole snapshot is staged, and must be loaded before another piece is taken.
   virtual bool must_load() const = 0;
   // The snapshot loaded last is being installed.
@@ -71,10 +74,14 @@ class RaftDriver {
   Instant deadline() const { return deadline_; }
   // Tells the observer how much of the log is durable.
   void report_durable();
+  // Whether a copy of the group has lately been turned away, because the disk has no room for it.
+  bool refuses_copy(Instant now) const { return now < refuses_copy_until_; }
 
  private:
   bool disk_is_stalled(const Now& now) const;
   bool must_drop(const Now& now, const Message& message) const;
+  std::uint64_t room_to_take(const Message& message) const;
+  bool refuse_without_room(const Now& now, const Message& message);
   void submit(AppendBatch&& batch);
   void send_or_gate();
   void send(NodeId to, Message message);
@@ -98,6 +105,7 @@ class RaftDriver {
   IoId reported_;
   IoId piled_up_;  // the last batch with a piece of a snapshot that found many others waiting
   Instant next_handover_;
+  Instant refuses_copy_until_{INT64_MIN};
 };
 
 }  // namespace synchrodb

@@ -26,6 +26,7 @@ WriterClient& Writer::client(GroupId group) {
 
 void Writer::submit(GroupId group, AppendBatch batch) {
   SYNCHRODB_ASSERT(queue_.empty() || queue_.back().batch.id < batch.id, "io ids rise");
+  if (halted()) return;
   if (batch.piece) ++pieces_;
   queue_.push_back(GroupBatch{group, std::move(batch)});
   work_.set();
@@ -61,6 +62,7 @@ Result<> Writer::write_batches() {
   staged_.clear();
   if (Result<> ready = prepare_for_batches(); !ready) return ready;
   if (Result<> written = storage_.write(writing_, staged_); !written) return written;
+  if (halted()) return {};
   const Duration took = busy_for(env_.clock.now());
   times_ = {times_.count + 1, times_.total + took, std::max(times_.longest, took)};
   for (const GroupBatch& done : writing_) client(done.group).on_written(done.batch.id);
@@ -80,29 +82,63 @@ Result<> Writer::prepare_for_batches() {
   return level > 0 ? prepare_(level) : Result<>();
 }
 
-// One piece of the first snapshot in the queue.
-Result<> Writer::advance_snapshot() {
-  const SnapshotJob job = jobs_.front();
+Result<NextPiece> Writer::write_snapshot_piece(const SnapshotJob& job) {
   if (!begun_) {
-    if (Result<> begun = storage_.begin_snapshot(job.group, job.meta); !begun) return begun;
+    if (!free_space().has_room(job.least_bytes + free_space().left_by_snapshot()))
+      return Error{ErrorCode::kNoSpace, "the disk has no room for a snapshot"};
+    if (Result<> begun = storage_.begin_snapshot(job.group, job.meta); !begun) return begun.error();
     begun_ = true;
   }
   piece_.clear();
   const NextPiece next = client(job.group).next_snapshot_piece(piece_);
-  Result<> done;
-  if (next != NextPiece::kAbandoned) done = storage_.extend_snapshot(job.group, piece_);
+  if (next == NextPiece::kAbandoned) return next;
+  Result<> done = storage_.extend_snapshot(job.group, piece_);
   if (done && next == NextPiece::kLast) done = storage_.finish_snapshot(job.group);
-  if (done && next == NextPiece::kAbandoned) done = storage_.abandon_snapshot(job.group);
-  if (!done || next == NextPiece::kMore) return done;
-  jobs_.pop_front();
-  begun_ = false;
-  piece_ = std::string();
-  client(job.group).on_snapshot_ended(job.meta, next == NextPiece::kLast);
+  if (!done) return done.error();
+  return next;
+}
+
+// One piece of the first snapshot in the queue.
+Result<> Writer::advance_snapshot() {
+  const SnapshotJob job = jobs_.front();
+  const Result<NextPiece> next = write_snapshot_piece(job);
+  if (!next && next.error().code != ErrorCode::kNoSpace) return next.error();
+  if (next && next.value() == NextPiece::kMore) return {};
+  const bool saved = next && next.value() == NextPiece::kLast;
+  if (!saved) {
+    if (Result<> gone = storage_.abandon_snapshot(job.group); !gone) return gone;
+  }
+  end_job(saved);
   return {};
 }
 
+void Writer::end_job(bool saved) {
+  const SnapshotJob job = std::move(jobs_.front());
+  jobs_.pop_front();
+  begun_ = false;
+  piece_ = std::string();
+  client(job.group).on_snapshot_ended(job.meta, saved);
+}
+
+void Writer::check_folder() {
+  if (halted()) return;
+  std::string loss = env_.disk.find_loss();
+  if (loss.empty() || halted()) return;
+  loss_ = std::move(loss);
+  work_.set();
+  on_halt();
+}
+
+// The failure may be the first sign that the folder is gone.
 Error Writer::run() {
-  while (true) {
+  Error failure = write_until_failure();
+  check_folder();
+  while (halted() && !jobs_.empty()) end_job(false);
+  return failure;
+}
+
+Error Writer::write_until_failure() {
+  while (!halted()) {
     Result<> done;
     // Asked first: when a snapshot ends, every batch submitted before it has been written.
     const bool snapshot = !jobs_.empty();
@@ -126,6 +162,7 @@ Error Writer::run() {
       work_.wait(env_.clock.now() + milliseconds(200));
     }
   }
+  return {ErrorCode::kNotFound, loss_};
 }
 
 }  // namespace synchrodb

@@ -24,6 +24,7 @@ namespace synchrodb {
 struct SnapshotJob {
   GroupId group;
   SnapshotMeta meta;
+  std::uint64_t least_bytes = 0;  // it is not begun on a disk that has no room for so many
 };
 
 enum class NextPiece : std::uint8_t { kMore, kLast, kAbandoned };
@@ -36,7 +37,8 @@ class WriterClient {
   virtual void on_staged(const SnapshotMeta& meta, bool intact) = 0;
   // Appends the next bytes of the group's snapshot under way to `out`, in bounded work.
   virtual NextPiece next_snapshot_piece(std::string& out) = 0;
-  // The job is done: the snapshot is durable and current; or not `saved`, because it was abandoned.
+  // The job is done: the snapshot is durable and current; or not `saved`, because it was abandoned,
+  // found no room, or the writer has halted.
   virtual void on_snapshot_ended(const SnapshotMeta& meta, bool saved) = 0;
   // The group's log is too long to be copied, and keeps files that are to go.
   virtual void request_snapshot() = 0;
@@ -79,8 +81,19 @@ class Writer {
   Duration busy_for(Instant now) const { return busy_since_ ? now - *busy_since_ : Duration{}; }
   const WriteTimes& times() const { return times_; }
 
-  // The fiber's body. Returns the reason when storage failed for good; nothing more is written
-  // then.
+  FreeSpace& free_space() const { return storage_.free_space(); }
+
+  // Halts the writer if the folder has lost what was written (Disk::find_loss). From then on no
+  // batch is reported as written, so the node acknowledges nothing. From any fiber; parks.
+  void check_folder();
+  bool halted() const { return !loss_.empty(); }
+  // Why it has halted.
+  const std::string& loss() const { return loss_; }
+  // Called once, when it halts. Must not park.
+  std::function<void()> on_halt = [] {};
+
+  // The fiber's body. Returns the reason when storage failed for good, or the writer has halted;
+  // nothing more is written then.
   Error run();
 
  private:
@@ -93,6 +106,9 @@ class Writer {
   Result<> write_batches();
   Result<> advance_snapshot();
 
+  Error write_until_failure();
+  Result<NextPiece> write_snapshot_piece(const SnapshotJob& job);
+  void end_job(bool saved);
   void begin_purge();
   Result<> prepare_for_batches();
   WriterClient& client(GroupId group);
@@ -115,6 +131,7 @@ class Writer {
   LogTotals log_totals_;
   std::optional<Instant> busy_since_;
   WriteTimes times_;
+  std::string loss_;
 };
 
 }  // namespace synchrodb

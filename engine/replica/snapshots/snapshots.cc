@@ -35,6 +35,7 @@ void Snapshots::became_current(const SnapshotMeta& meta, std::uint64_t bytes) {
   if (meta.index < current_.index) return;
   current_ = meta;
   unreadable_ = false;
+  retry_.cancel();
   schedule_.became_current(bytes);
   protocol_.limit_log(schedule_.log_limit());
 }
@@ -46,30 +47,40 @@ void Snapshots::request() {
   wake_.set();
 }
 
+Instant Snapshots::deadline() const {
+  if (making_ || writer_.halted()) return kNever;
+  return retry_.pending() ? retry_.due() : schedule_.quiet_until();
+}
+
 void Snapshots::begin_if_due(Instant now) {
   if (state_machine_.shards().phase == ShardState::Phase::kImporting) schedule_.importing(now);
-  const bool due = requested_ || unreadable_ || schedule_.due(now);
-  if (!due || making_) return;
+  const bool due = retry_.pending() ? now >= retry_.due() : unreadable_ || schedule_.due(now);
+  if (!(due || requested_) || making_ || writer_.halted()) return;
   schedule_.put_off(now);
+  if (retry_.pending()) retry_.put_off(now, {});
   const bool untimely = holds_ > 0 || schedule_.waits_for_import(now);
   if (!requested_ && !unreadable_ && untimely && !schedule_.overdue()) return;
   if (installing_) return;  // that is as good
   requested_ = false;
   schedule_.begun();
   // If the quorum needs whoever waits for it, nothing more will be applied.
-  if (state_machine_.applied() <= current_.index && !unreadable_) return;
+  if (state_machine_.applied() <= current_.index && !unreadable_) return retry_.cancel();
   making_ = true;
   made_ = protocol_.snapshot_meta(state_machine_.applied());
   made_bytes_ = 0;
+  made_from_bytes_ = state_machine_.memory_bytes();
+  made_since_ = now;
+  abandoned_ = false;
   seal_ = SnapshotSeal();
   state_machine_.begin_snapshot();
-  writer_.submit(SnapshotJob{group_, made_});
+  writer_.submit(SnapshotJob{group_, made_, retry_.least_bytes(made_from_bytes_)});
 }
 
 // In the writer's fiber, between two parks of the replica's.
 NextPiece Snapshots::next_piece(std::string& out, bool mid_command) {
   // The state has made room for a newer one.
-  if (!state_machine_.snapshot_active()) return NextPiece::kAbandoned;
+  abandoned_ = !state_machine_.snapshot_active();
+  if (abandoned_) return NextPiece::kAbandoned;
   std::size_t bytes = env_.buggify.buggify("snapshot.small-pieces") ? 100 : options_.piece_bytes;
   // Clients wait for that command, and a whole piece takes as long as one of its turns.
   if (mid_command && !schedule_.overdue()) bytes = bytes / 64 + 1;
@@ -86,6 +97,19 @@ NextPiece Snapshots::next_piece(std::string& out, bool mid_command) {
 void Snapshots::on_ended(const SnapshotMeta& meta, bool saved) {
   ended_.push_back({meta, saved});
   wake_.set();
+}
+
+void Snapshots::end_making(Instant now, const Ended& ended) {
+  making_ = false;
+  if (abandoned_) return;
+  if (made_bytes_ > 0) retry_.note_size(made_bytes_, made_from_bytes_);
+  if (ended.saved) {
+    became_current(ended.meta, made_bytes_);
+    protocol_.on_snapshot_taken(ended.meta);
+  } else {
+    state_machine_.end_snapshot();
+    if (!writer_.halted()) retry_.put_off(now, made_bytes_ > 0 ? now - made_since_ : Duration{});
+  }
 }
 
 // ---- receiving ---------------------------------------------------------------------------------
@@ -117,12 +141,7 @@ void Snapshots::judge(const Now& now, const Staged& staged) {
 
 void Snapshots::report(const Now& now) {
   for (const Staged& staged : std::exchange(staged_, {})) judge(now, staged);
-  for (const Ended& ended : std::exchange(ended_, {})) {
-    making_ = false;
-    if (!ended.saved) continue;
-    became_current(ended.meta, made_bytes_);
-    protocol_.on_snapshot_taken(ended.meta);
-  }
+  for (const Ended& ended : std::exchange(ended_, {})) end_making(now.mono, ended);
 }
 
 // ---- loading -----------------------------------------------------------------------------------
@@ -180,6 +199,7 @@ void Snapshots::drop() {
   current_ = {};
   incoming_.reset();
   requested_ = unreadable_ = false;
+  retry_ = {};
   schedule_.begun();
   schedule_.became_current(0);
 }

@@ -23,6 +23,7 @@
 #include "engine/replica/driver/raft_driver.h"
 #include "engine/replica/driver/writer.h"
 #include "engine/replica/snapshots/snapshot_intake.h"
+#include "engine/replica/snapshots/snapshot_retry.h"
 #include "engine/replica/snapshots/snapshot_schedule.h"
 #include "engine/replica/snapshots/snapshot_sender.h"
 #include "engine/state/state_machine.h"
@@ -64,8 +65,13 @@ class Snapshots final : public SnapshotTransfers {
   Result<std::unique_ptr<SnapshotReader>> open() { return storage_.open_snapshot(group_); }
   // Whether one is being made.
   bool in_progress() const { return making_; }
-  // Of one that is on its way to this node, in bytes.
-  std::uint64_t received() const { return incoming_ ? incoming_->seal.received() : 0; }
+  // Whether the last attempt has found no room on the disk. It is repeated by itself.
+  bool lacks_room() const { return retry_.pending(); }
+  // Whether there is no use in waiting for the one that was requested last, for that reason.
+  bool request_failed() const {
+    return (lacks_room() && !requested_ && !making_) || writer_.free_space().log_waits();
+  }
+  std::uint64_t received() const override { return incoming_ ? incoming_->seal.received() : 0; }
 
   // ---- The replica's turn.
 
@@ -75,7 +81,7 @@ class Snapshots final : public SnapshotTransfers {
   // Begins a snapshot if one is due and none is under way.
   void begin_if_due(Instant now);
   // When one may be due although nothing happens.
-  Instant deadline() const { return making_ ? kNever : schedule_.quiet_until(); }
+  Instant deadline() const;
   // Frees some more of what has been replaced. True if there is more to free: come again soon.
   bool tidy();
 
@@ -115,6 +121,7 @@ class Snapshots final : public SnapshotTransfers {
   };
 
   void became_current(const SnapshotMeta& meta, std::uint64_t bytes);
+  void end_making(Instant now, const Ended& ended);
   void judge(const Now& now, const Staged& staged);
   Result<StateMachine> load_staged();
 
@@ -132,6 +139,7 @@ class Snapshots final : public SnapshotTransfers {
 
   SnapshotMeta current_;  // as far as consensus has been told
   SnapshotSchedule schedule_;
+  SnapshotRetry retry_;
   int holds_ = 0;
   bool requested_ = false;
   bool unreadable_ = false;  // the current one
@@ -140,6 +148,9 @@ class Snapshots final : public SnapshotTransfers {
   SnapshotMeta made_;
   SnapshotSeal seal_;
   std::size_t made_bytes_ = 0;
+  std::size_t made_from_bytes_ = 0;  // of memory
+  Instant made_since_;
+  bool abandoned_ = false;
 
   std::optional<Incoming> incoming_;  // being received
   std::optional<Incoming> to_load_;   // staged and intact, and consensus will want it

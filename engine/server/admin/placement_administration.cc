@@ -101,6 +101,9 @@ void require_room_for_all(const Census& census) {
       incoming += contains(group.holders, node) ? 0 : group.bytes;
     if (incoming > facts.free_bytes())
       refuse_unchanged("all groups together exceed the maxmemory of " + node_name(node));
+    const DiskReport& disk = facts.disk;
+    if (disk.known() && incoming > disk.free_bytes - std::min(disk.reserve_bytes, disk.free_bytes))
+      refuse_unchanged("all groups together exceed the free disk space of " + node_name(node));
   }
 }
 
@@ -124,6 +127,7 @@ void add_newcomer(const ServerParts& parts, NodeId node, Census& census) {
     refuse_unchanged(node_name(node) + " does not answer. Start it with --join, naming this node");
   census.members.insert(std::ranges::upper_bound(census.members, node), node);
   census.answering[node] = {report->labels, report->max_bytes, report->used_bytes};
+  census.answering[node].disk = report->disk;
 }
 
 void change_copies(const ServerParts& parts, std::uint32_t copies, const Census& census,

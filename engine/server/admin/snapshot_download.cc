@@ -22,7 +22,10 @@ void take_snapshot(Host& host, Replica& replica) {
   const Index wanted = replica.visible();
   if (replica.snapshot_index() >= wanted) return;
   replica.request_snapshot();
-  while (replica.snapshot_index() < wanted && !replica.vacant()) host.sleep(kSnapshotPollInterval);
+  while (replica.snapshot_index() < wanted && !replica.vacant()) {
+    require(!replica.snapshot_failed(), "this node's disk has no room for a snapshot");
+    host.sleep(kSnapshotPollInterval);
+  }
 }
 
 void SnapshotDownload::open(std::uint64_t index) {

@@ -229,7 +229,10 @@ Result<> settle(const BootstrapParts& parts, Membership& membership) {
   if (lasting) {
     if (Result<> begun = begin_incarnation(parts, membership.identity); !begun) return begun;
   }
-  return save_addresses(disk, membership.book);
+  // A full disk is no reason not to start again: the peers tell their addresses when they connect.
+  const Result<> saved = save_addresses(disk, membership.book);
+  return !saved && membership.settled && saved.error().code == ErrorCode::kNoSpace ? Result<>()
+                                                                                   : saved;
 }
 
 Result<AddressBook> load_addresses(Disk& disk) {

@@ -17,7 +17,14 @@ class Fence final : public Transport, public PeerHandler {
 
   // From now on messages are lost both ways, and requests are refused: nothing is executed. Empty:
   // all pass again.
-  void close(std::string why) { why_ = std::move(why); }
+  void close(std::string why) {
+    if (!for_good_) why_ = std::move(why);
+  }
+  // The same, and nothing opens it again.
+  void close_for_good(std::string why) {
+    close(std::move(why));
+    for_good_ = true;
+  }
   bool closed() const { return !why_.empty(); }
   const std::string& why() const { return why_; }
 
@@ -34,6 +41,7 @@ class Fence final : public Transport, public PeerHandler {
   Transport& transport_;
   PeerHandler* handler_ = nullptr;
   std::string why_;
+  bool for_good_ = false;
 };
 
 }  // namespace synchrodb

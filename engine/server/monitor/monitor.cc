@@ -158,6 +158,8 @@ NodeCondition ClusterMonitor::own_condition() const {
       own.disconnected.push_back(node);
   }
   add_replicas(parts_, own);
+  own.disk = parts_.node.disk_report();
+  own.impaired = own.impaired || parts_.node.has_lost_folder();
   return own;
 }
 

@@ -347,9 +347,12 @@ TEST(NodeCondition, DecodesWhatItEncodesAndNoPartOfIt) {
   const std::string longer = own.encode();
   EXPECT_EQ(NodeCondition::decode(longer), own);
   EXPECT_EQ(NodeCondition::decode(longer + "more"), own);
-  // The only part that is whole is the answer of release 0.4.
-  for (std::size_t size = 0; size < longer.size(); ++size)
-    EXPECT_EQ(NodeCondition::decode(longer.substr(0, size)).has_value(), size == bytes.size());
+  // The answer may end before the service, and that of release 0.4 ends before the disk too.
+  for (std::size_t size = 0; size < longer.size(); ++size) {
+    EXPECT_EQ(NodeCondition::decode(longer.substr(0, size)).has_value(),
+              size == bytes.size() || size == bytes.size() - 1)
+        << size;
+  }
 }
 
 TEST(JudgeComparisons, TellsDifferencesFromWhatWasNotCompared) {

@@ -382,6 +382,57 @@ void expect_robust(const std::string& bytes, std::size_t older_size = SIZE_MAX) 
   }
 }
 
+// Four nodes with eight groups of 10 MiB. The log of each node needs 3 MiB.
+Planned with_free_disk(std::uint64_t mebibytes) {
+  Planned cluster(4, 8);
+  cluster.resize_groups(10);
+  for (auto& [node, facts] : cluster.census.answering)
+    facts.disk = {mebibytes << 20, 200 << 20, 3 << 20, 10 << 20};
+  return cluster;
+}
+
+TEST(Planner, RebuildsOnlyTheCopiesThatLeaveRoomForTheLogAndASnapshot) {
+  for (const auto& [free, copies] : {std::pair(24U, 0), std::pair(25U, 3), std::pair(36U, 6)}) {
+    Planned cluster = with_free_disk(free);
+    cluster.kill(4);
+    EXPECT_EQ(cluster.plan(), copies) << free;
+    EXPECT_EQ(placement_obstacle(cluster.last).contains("disk space"), copies < 6) << free;
+  }
+}
+
+TEST(Planner, GivesNoShareToANodeWhoseDiskWouldBeNearlyFull) {
+  Planned cluster = with_free_disk(150);
+  cluster.add(5);
+  cluster.census.answering[NodeId{5}].disk = {30 << 20, 200 << 20, 3 << 20};
+  EXPECT_EQ(cluster.plan(), 0);
+  cluster.census.answering[NodeId{5}].disk.free_bytes = 150 << 20;
+  EXPECT_GT(cluster.plan(), 0);
+}
+
+TEST(Planner, SendsACopyElsewhereThatItsTargetHasTurnedAway) {
+  Planned cluster = with_free_disk(150);
+  const GroupId id{2};
+  const std::vector<NodeId> holders = cluster.placement.groups[id].voters;
+  const NodeId target = *std::ranges::find_if(
+      cluster.census.members, [&](NodeId node) { return !contains(holders, node); });
+  std::vector<NodeId>& goal = cluster.placement.groups[id].voters;
+  goal.front() = target;
+  std::ranges::sort(goal);
+  cluster.census.answering[target].disk.no_room_for = {id};
+  cluster.plan();
+  EXPECT_EQ(cluster.placement.groups[id].voters, holders);
+}
+
+TEST(PlacementMessages, CarryADiskBehindWhatOlderReleasesRead) {
+  NodeReport report{NodeId{1}};
+  const std::string without = report.encode();
+  report.disk = {5, 900, 3, 2, {GroupId{7}}};
+  EXPECT_TRUE(report.encode().starts_with(without));
+  EXPECT_EQ(NodeReport::decode(report.encode()), report);
+  for (std::size_t size = without.size() + 1; size < report.encode().size(); ++size)
+    EXPECT_FALSE(NodeReport::decode(report.encode().substr(0, size))) << size;
+}
+
 TEST(PlacementMessages, SurviveDamage) {
   Planned cluster(4, 3, 2);
   const std::size_t older_size = cluster.placement.encode().size();

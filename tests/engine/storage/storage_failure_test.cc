@@ -39,6 +39,14 @@ void expect_refuses_everything(MemoryDisk& disk, Storage& storage) {
   EXPECT_EQ(disk.effects(), effects) << "a failed storage touched the disk";
 }
 
+std::vector<Index> snapshots_of(const testing::Model& model) {
+  std::vector<Index> indexes;
+  for (const auto& [id, group] : model) {
+    if (group.snapshot) indexes.push_back(group.snapshot->index);
+  }
+  return indexes;
+}
+
 // Each effect of a run fails once, the node stops, and with or without a power failure recovers. A
 // failed sync has dropped its pages although reads still show them: so a power failure comes after
 // the recovery, too.
@@ -52,9 +60,18 @@ void fail_everywhere(std::uint64_t seed, ErrorCode code) {
     bool failed = !driver.open();
     if (!failed) {
       int steps = 0;
-      while (steps < 14 && driver.step()) ++steps;
+      Result<> step;
+      while (steps < 14 && (step = driver.step())) ++steps;
       if (steps == 14) return;  // all effects have had their turn
-      expect_refuses_everything(disk, driver.storage());
+      // A lack of space for an unfinished snapshot is the one error that is not final.
+      const bool goes_on =
+          code == ErrorCode::kNoSpace && driver.storage().abandon_snapshot(GroupId{1});
+      if (goes_on) {
+        const bool was_made = snapshots_of(driver.before) != snapshots_of(driver.after);
+        EXPECT_TRUE(was_made || step.error().message.contains("received snapshot")) << where;
+      } else {
+        expect_refuses_everything(disk, driver.storage());
+      }
     }
     disk.forget_failures();
     if (dice.one_in(2)) disk.crash([&] { return dice.one_in(2); });
@@ -90,7 +107,7 @@ TEST(StorageFailure, AnInputOutputErrorIsFinal) {
   }
 }
 
-TEST(StorageFailure, AFullDiskIsFinalAndHarmsNothing) {
+TEST(StorageFailure, AFullDiskIsFinalForTheLogAndHarmsNothing) {
   for (std::uint64_t seed = 20; seed <= 30; ++seed) {
     fail_everywhere(seed, ErrorCode::kNoSpace);
     if (HasFatalFailure()) return;

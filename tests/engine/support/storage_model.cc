@@ -134,7 +134,9 @@ Result<> StorageDriver::step() {
 Result<> StorageDriver::write(std::vector<GroupBatch> batches) {
   for (GroupBatch& b : batches) b.batch.id = IoId{++next_io_};
   std::vector<StagedSnapshot> staged;
-  return storage_->write(batches, staged);
+  if (Result<> written = storage_->write(batches, staged); !written) return written;
+  if (staged.empty() || staged.front().intact) return {};
+  return Error{ErrorCode::kNoSpace, "a received snapshot was given up"};
 }
 
 GroupBatch StorageDriver::random_batch() {

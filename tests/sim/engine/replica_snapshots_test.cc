@@ -52,6 +52,7 @@ class SlowToOpen final : public Storage {
   Result<> write(const std::vector<GroupBatch>&, std::vector<StagedSnapshot>&) override {
     return {};
   }
+  FreeSpace& free_space() override { SYNCHRODB_ASSERT(false, "a sender writes nothing"); }
   Result<> confirm() override { return {}; }
   bool needs_confirmation() const override { return false; }
   std::vector<GroupId> begin_purge() override { return {}; }

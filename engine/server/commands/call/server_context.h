@@ -115,6 +115,10 @@ struct ReplicaFacts {
   bool snapshot_in_progress = false;
   std::int64_t last_snapshot_unix = 0;  // seconds; 0: none since the start
   std::uint64_t entries_since_snapshot = 0;
+  std::uint64_t disk_free_bytes = 0;
+  std::uint64_t disk_total_bytes = 0;  // 0: unknown
+  bool snapshot_failed = false;        // one that is made or received finds no room
+  bool log_is_stopped = false;         // the disk is full, or the data folder is lost
 };
 
 // This node's copy of one group.

@@ -106,7 +106,7 @@ void info_persistence(ServerCall& call, InfoWriter& out) {
   out.put("rdb_changes_since_last_save", replica.entries_since_snapshot);
   out.put("rdb_bgsave_in_progress", replica.snapshot_in_progress);
   out.put("rdb_last_save_time", replica.last_snapshot_unix);
-  out.put("rdb_last_bgsave_status", "ok");
+  out.put("rdb_last_bgsave_status", replica.snapshot_failed ? "err" : "ok");
   out.put("rdb_last_bgsave_time_sec", -1);
   out.put("rdb_current_bgsave_time_sec", -1);
   out.put("rdb_saves", call.context.traffic().snapshots);
@@ -116,8 +116,11 @@ void info_persistence(ServerCall& call, InfoWriter& out) {
   out.put("aof_last_rewrite_time_sec", -1);
   out.put("aof_current_rewrite_time_sec", -1);
   out.put("aof_last_bgrewrite_status", "ok");
-  out.put("aof_last_write_status", "ok");
+  out.put("aof_last_write_status", replica.log_is_stopped ? "err" : "ok");
   out.put("aof_current_size", replica.log_bytes);
+  if (replica.disk_total_bytes == 0) return;
+  out.put("disk_free_bytes", replica.disk_free_bytes);
+  out.put("disk_total_bytes", replica.disk_total_bytes);
 }
 
 void put_leader(const ClientState& client, const ClusterFacts& cluster, const ReplicaFacts& replica,
