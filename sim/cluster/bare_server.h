@@ -21,6 +21,7 @@ class BareServer final : private Observer, private Buggify {
 
   // To be filled before start(); from a fiber, or at no cost of time from the event loop.
   DataFolder folder() { return {identity_disk_, disk_, "/data", kDefaultArchitecture}; }
+  SimDisk& disk() { return disk_; }
   // Both disks become copies of the machine's own.
   void copy_folder();
 

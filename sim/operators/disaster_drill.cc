@@ -14,6 +14,7 @@
 #include "sim/base/marks.h"
 #include "sim/clients/client_connection.h"
 #include "sim/operators/lost_group_drill.h"
+#include "sim/operators/small_disks_drill.h"
 #include "sim/plan/options.h"
 
 namespace synchrodb::sim {
@@ -340,6 +341,8 @@ std::unique_ptr<Workload> make_disaster_drill(const WorkloadContext& context) {
   if (way == 0 || context.plan.beyond_budget) return nullptr;
   if (static_cast<DisasterDrill::Way>(way) == DisasterDrill::Way::kLoseGroup)
     return make_lost_group_drill(context);
+  if (static_cast<DisasterDrill::Way>(way) == DisasterDrill::Way::kRepairOnSmallDisks)
+    return make_small_disks_drill(context);
   return std::make_unique<DisasterDrill>(context.store.surroundings(), context.store.cluster(),
                                          context.endpoint, static_cast<DisasterDrill::Way>(way));
 }

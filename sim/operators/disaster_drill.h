@@ -28,7 +28,8 @@ class DisasterDrill final : public Workload {
     kRecoverInPlace,
     kRecoverToBackup,
     kMountVolumes,
-    kLoseGroup
+    kLoseGroup,
+    kRepairOnSmallDisks
   };
 
   // Both outlive this.

@@ -202,10 +202,11 @@ constexpr std::array kOptions{
         "from then on the operator restarts and upgrades the members, each once the one before "
         "is ready; 0: never"},
     OptionSpec{
-        "disaster", "", 0, 0, 5,
+        "disaster", "", 0, 0, 6,
         "at the end the cluster is lost, and the operator 1 restores a backup, 2 recovers one "
         "node in place, 3 restores what that node has, 4 mounts the volumes that a majority had "
-        "started without; 5: one group is lost and recovered; 0: nothing is"},
+        "started without; 5: one group is lost and recovered; 6: one node is lost, "
+        "and the others' disks are nearly full; 0: nothing is"},
     OptionSpec{"founded-split", "", 0, 0, 1,
                "the servers found the groups themselves, by their option `groups`"},
     OptionSpec{"copies", "copies", 0, 0, kMaxCopies,

@@ -101,6 +101,9 @@ constexpr std::array kProperties{
         "disaster-recovery",
         "a cluster that is restored from a backup, or recovered from one node, has the old "
         "one's keys, serves, takes new members and refuses the old ones"},
+    PropertySpec{"full-disk",
+                 "a repair on disks that are nearly full ends no node and loses no write, and each "
+                 "node writes again once there is room"},
     PropertySpec{"typed-outcome",
                  "a write of the typed API that is ok was executed once, one that is not executed "
                  "never is, and an unknown one at most once"},

@@ -33,7 +33,13 @@ bool has_defect_of_shards(const PlanShape& shape) {
          named->defect <= Defect::kReadOverGroupsNotValidated;
 }
 
+bool has_defect_of_disks(const PlanShape& shape) {
+  const auto named = std::ranges::find(defect_table(), shape.defect, &DefectName::name);
+  return named != defect_table().end() && named->defect == Defect::kCopyFillsDisk;
+}
+
 bool has_defect_of_placement(const PlanShape& shape) {
+  if (has_defect_of_disks(shape)) return true;
   const auto named = std::ranges::find(defect_table(), shape.defect, &DefectName::name);
   return named != defect_table().end() && named->defect >= Defect::kDropForgetsBound &&
          named->defect <= Defect::kPlannerActsOnOne;
@@ -116,6 +122,8 @@ void draw_placement(std::uint64_t seed, const PlanShape& shape, Plan& plan) {
   const std::int64_t stretch = stretch_of(shape, plan);
   set("repair-after-ms", draw.pick<std::int64_t>({0, 1'000, 1'000, 1'000, 3'000}));
   if (Draw(seed, "replica-move-rate").chance(1, 6)) set("replica-move-rate", 1 << 20);
+  if (plan.nodes > option_value(plan, "copies") && Draw(seed, "small-disks").chance(1, 4))
+    set("disaster", 6);
   if (plan.nodes >= 5 && Draw(seed, "lost-group").chance(1, 4)) set("disaster", 5);
   if (draw.chance(1, 3)) plan.buggify["dropper.slow"] = 500'000;
   if (has_generated_operator(seed, shape) && draw.chance(7, 8)) return;
