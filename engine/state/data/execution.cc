@@ -112,7 +112,7 @@ Reply MachineState::run(const RequestHead& head) {
     if (!is_unchanged(head, key, seen)) return Reply::nil_array();
   }
   if (head.transaction) return run_transaction(head);
-  if (views.counts.size() > 1) return run_each(head, views);
+  if (views.counts.size() != 1) return run_each(head, views);
   WriteContext context = writing(head);
   if (feature_level < kBoundedEntriesLevel) return execute(context, views.arguments);
   growth.begin(head.ceiling, guard != nullptr);
