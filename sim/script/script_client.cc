@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/env/sync.h"
+#include "engine/requests/watch_token.h"
 
 namespace synchrodb::sim {
 
@@ -112,9 +113,15 @@ Outcome ScriptClient::read(const ScriptCall& call) {
 
 Outcome ScriptClient::watch(const std::vector<std::string>& keys) {
   ScriptCall versions;
-  versions.commands.push_back({"SYNCHRODB.VERSIONS"});
+  versions.commands.push_back({std::string(watch_token::kCommand)});
   versions.commands.front().insert(versions.commands.front().end(), keys.begin(), keys.end());
   Outcome outcome = read(versions);
+  // As for a Redis connection, plain versions must do until all nodes are upgraded.
+  if (outcome.error == InternalError::kFeatureGated ||
+      outcome.error == InternalError::kUnknownCommand) {
+    versions.commands.front().front() = "SYNCHRODB.VERSIONS";
+    outcome = read(versions);
+  }
   if (outcome.kind != Outcome::Kind::kOk || outcome.reply.kind() != Reply::Kind::kArray) {
     return outcome;
   }
