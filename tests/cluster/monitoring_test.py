@@ -191,10 +191,12 @@ def test_verify_reads_the_files_and_only_damage_alarms_it(cluster_of):
         await_healthy(cluster)
         assert damaged_files() == set()
 
-        max(three.data.glob("snapshot-*")).unlink()
-        assert damaged_files() == {(3, "snapshot-0000000000000001-*")}
         identity = {(1, damage(one.data / name, 30)) for name in ("node-identity", "folder-id")}
-        assert identity < damaged_files()
+        assert damaged_files() == identity
+
+        # A node that lacks a file withdraws within a second; verify may get there first.
+        max(three.data.glob("snapshot-*")).unlink()
+        cluster.wait(lambda: "kept-out-nodes" in kinds(ask(two, "health")), "node 3 withdraws")
 
 
 def test_every_node_says_why_the_copies_were_not_founded(cluster_of):

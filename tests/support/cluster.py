@@ -69,8 +69,10 @@ class Node(Monitored, server.Node):
 
     def cli(self, *words, timeout=60, check=True):
         """synchrodb-cli, talking to this node; what it wrote. It administers with the secret."""
-        secret = {"SYNCHRODB_PASSWORD": self._options["cluster-secret"]}
-        environment = {**os.environ, **secret} if words[:1] == ("cluster",) else None
+        secret = {"SYNCHRODB_PASSWORD": self._options.get("cluster-secret", "")}
+        # In a pipe, `cluster shards` is Redis' command.
+        administers = words[:1] == ("cluster",) and words[1:2] != ("shards",)
+        environment = {**os.environ, **secret} if administers else None
         done = subprocess.run(self.cli_command(*words), capture_output=True, text=True,
                               env=environment, timeout=timeout, check=False)
         if check and done.returncode != 0:

@@ -44,10 +44,7 @@ struct TestPeer final : PeerHandler {
             admit(who);
             frames.lock()->send(before_hello);
           };
-          return kj::heap<NodeService>(
-              identity, transport, [this]() -> const SecuritySettings& { return security; },
-              []() -> wire::Administration::Client { return nullptr; }, ClientGate{},
-              std::move(visitor));
+          return kj::heap<NodeService>(gate, transport, std::move(visitor));
         }) {
     auto port = loop.await(loop.io().provider->getNetwork().parseAddress("127.0.0.1"))->listen();
     address = "127.0.0.1:" + std::to_string(port->getPort());
@@ -119,7 +116,9 @@ struct TestPeer final : PeerHandler {
 
   Loop& loop;
   ClusterIdentity identity;
-  SecuritySettings security;
+  ServerOptions defaults;
+  acl::KnownUsers users;
+  NodeGate gate{identity, defaults, users, {}, {}, {}};
   AddressBook book;
   Dice dice;
   PeerDialer dialer{loop, nullptr, ""};

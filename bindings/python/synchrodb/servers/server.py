@@ -188,9 +188,11 @@ class Node(BaseNode):
     def _options(self) -> dict[str, Any]:
         given = {**named(self.cluster.options), **named(self.own_options)}
         # Nodes need a secret before clients can get a password; operators need none until then.
-        if "cluster-secret" not in given:
+        if "cluster-secret" not in given and "--cluster-secret" not in self.arguments:
             secret = "simulated" if self.simulated else _OWN_SECRET
             given = {"cluster-secret": secret, "operator-auth": False, **given}
+        if not given.get("cluster-secret"):
+            given.pop("cluster-secret", None)
         # Two copies never go to one host, so each node poses as a host of its own.
         return {"host": f"node-{self.id}", **given} if "copies" in given else given
 
@@ -261,7 +263,7 @@ class Node(BaseNode):
             files = (self.folder / options.get(f"tls-{name}-file", "")
                      for name in ("ca-cert", "cert", "key"))
             tls = tls_options(True, *files, options.get("tls-peer-name", ""))
-        password = options["cluster-secret"] or options.get("requirepass", "")
+        password = options.get("cluster-secret") or options.get("requirepass", "")
         return _net.Administration(self.rpc, str(password), timeout, tls)
 
     def status(self, timeout: float = 5) -> dict[str, Any]:
