@@ -15,7 +15,8 @@ constexpr std::size_t kSha256Digits = 64;
 
 std::string hash_of_requirepass(std::string_view requirepass) {
   const bool is_hash =
-      requirepass.size() == kHashMark.size() + kSha256Digits && requirepass.starts_with(kHashMark) &&
+      requirepass.size() == kHashMark.size() + kSha256Digits &&
+      requirepass.starts_with(kHashMark) &&
       requirepass.find_first_not_of("0123456789abcdef", kHashMark.size()) == std::string_view::npos;
   return is_hash ? std::string(requirepass.substr(kHashMark.size())) : hash_password(requirepass);
 }

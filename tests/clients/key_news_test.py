@@ -162,8 +162,7 @@ class ThreeNodes(ClusterTest):
 
     def test_events_come_at_any_node_in_the_order_of_the_log(self):
         listeners = [self.connect(node) for node in range(3)]
-        for listener in listeners[:2]:
-            listener.call([b"CONFIG", b"SET", b"notify-keyspace-events", b"E$x"])
+        listeners[0].call([b"CONFIG", b"SET", b"notify-keyspace-events", b"E$x"])
         for listener in listeners:
             listener.call([b"PSUBSCRIBE", b"__key*"])
         writers = [self.connect(node) for node in range(3)]
@@ -171,10 +170,8 @@ class ThreeNodes(ClusterTest):
             writers[i % 3].call([b"SET", b"k%d" % i, b"v"])
         writers[0].call([b"PSETEX", b"soon", b"20", b"v"])
         expected = [f"k{i}" for i in range(30)] + ["soon", "soon"]
-        for listener in listeners[:2]:
+        for listener in listeners:
             self.assertEqual([listener.read().split('"')[-2] for _ in expected], expected)
-        # The third node has not been told to tell.
-        self.assertEqual(listeners[2].call([b"PING"]), '["pong", ""]')
 
     def test_nothing_that_is_kept_stays_stale_while_the_leader_dies(self):
         keys = [f"n{i}" for i in range(5)]

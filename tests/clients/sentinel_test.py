@@ -84,7 +84,8 @@ class Sentinel(RedisPyTest):
         self.configure("sentinel-auth", "no")
         admin = self.connect(0)
         admin.ping()
-        self.configure("requirepass", "secret")
+        self.addCleanup(admin.config_set, "requirepass", "")
+        admin.config_set("requirepass", "secret")
         self.assertEqual(self.sentinel(password="secret").master_for("mymaster").incr("count"), 1)
         self.assertEqual(resp.call(self.ports[0], "SUBSCRIBE", "+switch-master")[0], b"subscribe")
         for command in ("GET count", "SUBSCRIBE news", "PSUBSCRIBE news*", "INFO", "MULTI",

@@ -87,7 +87,7 @@ def test_commands_over_groups_answer_as_one_group_does(shared, cluster_of, seed)
                     theirs.call("DISCARD")
                 else:
                     assert got == answer(theirs, words), sent
-                if isinstance(expected, str) and words == ["EXEC"]:  # the rest of it was not read
+                if isinstance(got, str) and words == ["EXEC"]:  # the rest of it was not read
                     ours, theirs = shared.nodes[2].client(), single.nodes[1].client()
             if turn % 20 == 0:
                 assert sorted(ours.call("KEYS", "*")) == sorted(theirs.call("KEYS", "*"))
