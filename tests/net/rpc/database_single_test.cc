@@ -331,7 +331,7 @@ TEST_F(DatabaseSingle, BoundsTheWatchesOfAConnectionAndForgetsThoseThatAreDroppe
 
 TEST_F(DatabaseSingle, LetsNobodyInWithoutThePassword) {
   ServerCluster guarded(1, {"--requirepass", "open sesame"});
-  leader_of(guarded);
+  leader_of(guarded, 0, "open sesame");
   const PutAnswer refused = wait(connect(guarded.all())->put("k", "v"));
   EXPECT_EQ(refused.kind, Answer::Kind::kNotExecuted);
   EXPECT_TRUE(refused.final);

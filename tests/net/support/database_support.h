@@ -53,11 +53,12 @@ class DatabaseTest : public ::testing::Test {
   }
 
   // Counts from 0.
-  std::size_t leader_of(const ServerCluster& cluster, std::size_t asked = 0) {
+  std::size_t leader_of(const ServerCluster& cluster, std::size_t asked = 0,
+                        const std::string& password = "") {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
     while (std::chrono::steady_clock::now() < deadline) {
       try {
-        auto client = wait(administration::Client::connect(*dialer_, cluster.at(asked), ""));
+        auto client = wait(administration::Client::connect(*dialer_, cluster.at(asked), password));
         const administration::NodeStatus status = wait(client->status());
         if (!status.groups.empty() && status.groups[0].leader != 0) {
           return status.groups[0].leader - 1;

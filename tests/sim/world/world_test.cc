@@ -220,7 +220,8 @@ TEST(World, StaleReadsAreNoticedWithSeveralGroups) {
 
 TEST(World, WhatIsToleratedIsCountedAndTheRunGoesOnToShowWhatComesOfIt) {
   bool stale = false;
-  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+  // Only some seeds meet a stale read, and any change of the engine's timing picks other ones.
+  for (std::uint64_t seed = 0; seed < (stale ? 20 : 200); ++seed) {
     Plan plan = slow_leader(seed);
     const RunResult stopped = run(plan);
     EXPECT_TRUE(stopped.tolerated.empty());
