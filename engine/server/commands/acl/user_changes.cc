@@ -190,8 +190,7 @@ Reply change_settings(ServerCall& call, const SettingsChange& change) {
   };
   // Whether a password may be set depends on the default user, whom the entry may not name.
   call.context.refresh_users();
-  const Reply done =
-      commit_change(call, {acl::kSetSettingsAs, nullptr, arguments, Reply::integer(0)});
+  Reply done = commit_change(call, {acl::kSetSettingsAs, nullptr, arguments, Reply::integer(0)});
   if (done.is_error()) return done;
   call.context.spread_settings();
   return Reply::ok();
