@@ -188,8 +188,17 @@ void LockQueue::on_proposed(Instant now, const SlotUse& use, Index index) {
 
 void LockQueue::on_applied(Index applied, const TransactionTable& table) {
   for (auto next = locks_.begin(); next != locks_.end();) {
-    const auto& [id, lock] = *next++;
-    if (lock.proposed <= applied && table.find_lock(id) == nullptr) unlock(id);
+    auto& [id, lock] = *next++;
+    if (lock.proposed > applied) continue;
+    const TransactionTable::Lock* taken = table.find_lock(id);
+    if (taken == nullptr) {
+      unlock(id);
+    } else if (lock.slots.empty() && !is_locked({SlotUse::Kind::kLock, taken->slots, id})) {
+      // A request that was too large to inspect has counted as a lock on the whole group, which
+      // holds up all blocked clients. Its age is unknown, so it counts as old.
+      lock.slots = taken->slots;
+      for (const std::uint16_t slot : lock.slots) locked_.emplace(slot, Instant{});
+    }
   }
   std::erase_if(gaps_, [&](const auto& gap) {
     if (gap.second <= applied) note_change(gap.first);

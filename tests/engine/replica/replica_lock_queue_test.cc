@@ -259,6 +259,16 @@ TEST(LockedReads, WaitForTheirSlotOrTheSharedDeadline) {
   EXPECT_EQ(reads.deadline(), kNever);
 }
 
+TEST_F(LockQueueTest, ALockThatNamesNoSlotsHoldsOnlyItsOwnOnceItIsApplied) {
+  EXPECT_TRUE(lock(7, {}));
+  EXPECT_TRUE(queue_.is_locked(8));
+  apply({7});
+  EXPECT_FALSE(queue_.is_locked(8));
+  EXPECT_FALSE(write(1, {7}));
+  EXPECT_EQ(unlock(7), Numbers{1});
+  EXPECT_TRUE(queue_.idle());
+}
+
 }  // namespace replica_lock_queue_test
 }  // namespace
 }  // namespace synchrodb
