@@ -16,7 +16,8 @@ class RespReader:
     """Takes a stream in pieces of any size, and reads each byte once.
 
     `scalar` makes a value of a type's mark and its bytes; every null has the mark `_`. Aggregates
-    become lists, and maps flat ones. One that lies deeper than `max_depth` counts as no RESP.
+    become lists, and maps flat ones. One that lies deeper than `max_depth` counts as no RESP. With
+    `max_kept`, a longer string is cut to so many bytes, and its rest is not buffered.
 
     >>> reader = RespReader(lambda mark, data: data.decode())
     >>> reader.feed(b"*2\\r\\n$1\\r\\na\\r\\n:")
@@ -26,8 +27,11 @@ class RespReader:
     (b'*', ['a', '7'])
     """
 
-    def __init__(self, scalar: Callable[[bytes, bytes], object], max_depth: int = 64) -> None:
-        self._scalar, self._max_depth = scalar, max_depth
+    def __init__(self, scalar: Callable[[bytes, bytes], object], max_depth: int = 64,
+                 max_kept: int | None = None) -> None:
+        self._scalar, self._max_depth, self._max_kept = scalar, max_depth, max_kept
+        #: How many bytes of the string under way were not kept.
+        self._dropped = 0
         self._input = bytearray()
         #: No line ends before this position of the input.
         self._searched = 0
@@ -81,10 +85,15 @@ class RespReader:
             part = b"_", b""
         elif mark in _AGGREGATES:
             part = mark, size * 2 if mark == b"%" else size
-        elif len(data) < after + size + 2:
+        elif len(data) < (end := after + size - self._dropped) + 2:
+            if self._max_kept is not None:
+                before = len(data)
+                del data[after + self._max_kept:min(end, before)]
+                self._dropped += before - len(data)
             return None
         else:
-            part, after = (mark, bytes(data[after:after + size])), after + size + 2
+            kept = size if self._max_kept is None else min(size, self._max_kept)
+            part, after = (mark, bytes(data[after:after + kept])), end + 2
         del data[:after]
-        self._searched = 0
+        self._searched = self._dropped = 0
         return part
