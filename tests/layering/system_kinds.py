@@ -12,7 +12,8 @@ import sys
 from pathlib import Path
 
 PACKAGE = "bindings/python/synchrodb"
-MAY_ASK = ("apps", "backends", "maelstrom", "systems", "choosing.py")
+#: In `traffic`, `protocol` is what a connection speaks, and no field of a test.
+MAY_ASK = ("apps", "backends", "maelstrom", "systems", "traffic", "choosing.py")
 #: These classes, and all their subclasses in the package, are kinds of systems.
 ROOT_CLASSES = {"App", "Backend", "Cluster", "Maelstrom", "Protocol"}
 #: The fields of a test that choose its system.
