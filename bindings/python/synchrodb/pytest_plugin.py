@@ -123,6 +123,7 @@ def pytest_pyfunc_call(pyfuncitem: Any) -> bool | None:
 def _test_of(item: Any, fields: dict[str, Any]) -> Any:
     from . import nemesis
     from .apps.app import App
+    from .guests.pytest_libraries import libraries_of_test
     from .guests.python.pytest_item import PytestItem, position_of
     from .test import Test
 
@@ -133,7 +134,7 @@ def _test_of(item: Any, fields: dict[str, Any]) -> Any:
     entry = PytestItem(getattr(item, "originalname", item.name), item.nodeid, str(item.path),
                        str(config.invocation_params.dir),
                        (*without_coverage, *map(str, config.invocation_params.args)),
-                       ("pytest", *plugins), position_of(item))
+                       libraries_of_test(item.path, config.rootpath, plugins), position_of(item))
     of_app = {name: fields.pop(name) for name in _APP_FIELDS if name in fields}
     app = App(processes=[entry], name=item.name, **{"cpu_limit": _CPU_LIMIT, **of_app})
     return Test(workload=app, **{"nemesis": nemesis.app_swarm(), **fields})
@@ -300,6 +301,9 @@ def synchrodb_run() -> Any:
 def pytest_runtest_call(item: Any) -> Any:
     """Notes violating runs, also those that a test looks at itself (`assert simulate(plan).ok`)."""
     global _current
+    if _is_in_simulator(item):  # it starts no runs, and importing the tester would double its cost
+        yield
+        return
     from .runs import run as runs
 
     if _is_marked_late(item):  # the test would reach a real Redis

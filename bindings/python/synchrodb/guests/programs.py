@@ -158,12 +158,13 @@ def packed(entry: Any) -> tuple[Any, ...] | bytes:
 def libraries_of(app: Guest) -> tuple[str, ...]:
     """The modules that a guest's files import. They are loaded once for all its runs."""
     names: set[str] = set()
+    of_tests: list[str] = []
     for entry in app.entries:
         code = getattr(_unwrapped(entry), "__code__", None)
         if isinstance(entry, Program):
             names |= _imports(entry.source)
         elif hasattr(entry, "libraries") and hasattr(entry, "file"):  # a test of pytest's
-            names |= {*getattr(entry, "libraries"), *_imports_of_file(getattr(entry, "file"))}
+            of_tests += getattr(entry, "libraries")
         elif code is not None:
             names |= _imports_of_file(code.co_filename)
     folders = {os.path.dirname(entry.file) for entry in app.entries if isinstance(entry, Program)}
@@ -174,7 +175,8 @@ def libraries_of(app: Guest) -> tuple[str, ...]:
             os.path.exists(os.path.join(folder, file)) for folder in folders
             for file in (f"{package}.py", os.path.join(package, "__init__.py")))
 
-    return tuple(sorted(name for name in names if is_library(name.partition(".")[0])))
+    others = sorted(name for name in names if is_library(name.partition(".")[0]))
+    return tuple(dict.fromkeys([*of_tests, *others]))
 
 
 @functools.cache

@@ -7,10 +7,15 @@ and the plugins for asyncio, anyio and Django do there what they always do.
 from __future__ import annotations
 
 import contextlib
+import functools
+import gc
+import importlib.metadata
+import inspect
 import io
 import os
 import sys
 import tempfile
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
@@ -40,10 +45,43 @@ def position_of(item: Any) -> tuple[Any, ...]:
     return item.parent.nodeid, getattr(item, "originalname", item.name), *sorted(indices.items())
 
 
+@functools.cache
+def distributions_with_plugins() -> list[importlib.metadata.Distribution]:
+    """The installed packages that offer plugins to pytest. The zygote looks for them once."""
+    return [each for each in importlib.metadata.distributions()
+            if any(point.group == "pytest11" for point in each.entry_points)]
+
+
+@contextlib.contextmanager
+def _quick_start() -> Iterator[None]:
+    """Holds from the start of pytest until the test begins.
+
+    pytest would read the metadata of every installed package at least twice. And the garbage that
+    it leaves depends on whether it finds bytecode or compiles, so one collection at the end
+    replaces all others: finalizers then run at the same points of the test either way.
+    """
+    every, thresholds = importlib.metadata.distributions, gc.get_threshold()
+    with_plugins = distributions_with_plugins()
+
+    def distributions(**query: Any) -> Any:
+        caller = sys._getframe(1).f_globals.get("__name__", "").partition(".")[0]
+        return with_plugins if caller in ("_pytest", "pluggy") and not query else every(**query)
+
+    setattr(importlib.metadata, "distributions", distributions)
+    gc.set_threshold(0)
+    try:
+        yield
+    finally:
+        setattr(importlib.metadata, "distributions", every)
+        if not gc.get_threshold()[0]:  # else a conftest has chosen its own
+            gc.set_threshold(*thresholds)
+        gc.collect()
+
+
 @dataclass(frozen=True)
 class PytestItem:
     """The test `nodeid` of `file`, in a session that was started in `folder` with `arguments`.
-    `libraries`: the modules of that session's plugins. `position`: as `position_of`."""
+    `libraries`: the modules that the zygote imports. `position`: as `position_of`."""
 
     name: str
     nodeid: str
@@ -62,7 +100,8 @@ class PytestItem:
         end = self.arguments.index("--") if "--" in self.arguments else len(self.arguments)
         cache = os.path.join(tempfile.gettempdir(), "pytest-cache")
         os.chdir(self.folder)
-        with contextlib.redirect_stdout(io.StringIO()) as terminal:
+        with contextlib.redirect_stdout(io.StringIO()) as terminal, session.start:
+            session.start.enter_context(_quick_start())
             pytest.main([*self.arguments[:end], *_OWN_ARGUMENTS, "-o", f"cache_dir={cache}",
                          *self.arguments[end:]], plugins=[session])
         if not session.has_run:
@@ -77,6 +116,8 @@ class _Session:
 
     def __init__(self, item: PytestItem) -> None:
         self.has_run = False
+        #: Closed when the test begins.
+        self.start = contextlib.ExitStack()
         self._item, self._folder, self._output = item, os.getcwd(), sys.stdout
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
@@ -84,6 +125,13 @@ class _Session:
         vars(config.option).update(_OUTER_OPTIONS, pyargs=False)
         config.args = [self._item.file]
         yield
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_pycollect_makeitem(self, collector: Any, name: str, obj: Any) -> list[Any] | None:
+        """Leaves out the file's other tests, which may have thousands of parameters."""
+        is_other = (inspect.isfunction(obj) and name != self._item.name
+                    and name not in self._item.nodeid and collector.istestfunction(obj, name))
+        return [] if is_other else None
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, items: list[Any]) -> None:
@@ -93,6 +141,7 @@ class _Session:
     @pytest.hookimpl(hookwrapper=True)
     def pytest_runtest_protocol(self, item: Any) -> Any:
         self.has_run = True
+        self.start.close()
         os.chdir(self._folder)
         with contextlib.redirect_stdout(self._output):
             if item.nodeid != self._item.nodeid:

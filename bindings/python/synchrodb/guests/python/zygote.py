@@ -2,9 +2,9 @@
 
 `python3 -m … DESCRIPTOR simulated|real LIBRARY…`. It is a fresh interpreter with a fixed hash seed,
 and imports the libraries once for all runs. It never runs a program itself, so each child begins
-in the same state. A library that draws a random number or reads the process's id while it is
-imported is left to each child. Requests: "fork", with the child's end of a channel, answered with
-its id; an id, which kills that child and is answered with its exit code; "ping".
+in the same state. A library is left to each child if its import draws a random number, reads the
+process's id, or runs a module of the user's. Requests: "fork", with the child's end of a channel,
+answered with its id; an id, which kills that child and is answered with its exit code; "ping".
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from __future__ import annotations
 import contextlib
 import gc
 import importlib.util
+import inspect
 import os
 import signal
 import socket
@@ -27,22 +28,38 @@ _ALWAYS = ("concurrent.futures.thread", "redis", "redis.asyncio", "cloudpickle",
            "multiprocessing.process")
 
 
+def _is_ours(name: str) -> bool:
+    return name.partition(".")[0] == "synchrodb"
+
+
 def _import_library(name: str) -> None:
     """Only what is installed: the user's own modules run in each process, as part of it."""
     with contextlib.suppress(Exception):  # the program meets the error itself, if it matters
         found = importlib.util.find_spec(name.partition(".")[0])
-        if name in _ALWAYS or found and found.origin and not frames.is_own(found.origin):
+        if (name in _ALWAYS or _is_ours(name)
+                or found and found.origin and not frames.is_own(found.origin)):
             importlib.import_module(name)
+
+
+def _is_users(name: str) -> bool:
+    """Whether a loaded module is the user's, such as the settings that a library has read."""
+    file = inspect.getattr_static(sys.modules[name], "__file__", None)  # it may load lazily
+    return isinstance(file, str) and frames.is_own(file) and not _is_ours(name)
+
+
+def _library_of(name: str) -> str:
+    """Each of the testbed's modules that preload others counts as a library of its own."""
+    return name if _is_ours(name) else name.partition(".")[0]
 
 
 def _import_shareable(names: list[str], individuality: Callable[[], Any]) -> None:
     """An import cannot be undone, so this process starts again without a library that took
     something in which its children must differ."""
     for name in names:
-        before = individuality()
+        before, loaded = individuality(), set(sys.modules)
         _import_library(name)
-        if individuality() != before:
-            others = [each for each in names if each.partition(".")[0] != name.partition(".")[0]]
+        if individuality() != before or any(map(_is_users, sys.modules.keys() - loaded)):
+            others = [each for each in names if _library_of(each) != _library_of(name)]
             os.execv(sys.executable, [*sys.orig_argv[:-len(names)], *others])
 
 
