@@ -3,10 +3,10 @@
 from typing import NoReturn
 
 from synchrodb import _core
-from synchrodb.servers.simulated_resp import SimulatedResp
+from synchrodb.servers.socket_resp import SocketResp
 
 
-class Resp(SimulatedResp):
+class Resp(SocketResp):
     """A connection to a Redis server over a Python socket."""
 
 

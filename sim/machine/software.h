@@ -29,6 +29,9 @@ class Software {
   // The process has died, and its fibers have unwound.
   virtual void stop() = 0;
 
+  // Makes all that the running process has written durable, as sync(1) does.
+  virtual void write_back() {}
+
   // ---- What faults aim at, and what onlookers see.
   virtual bool leads(GroupId /*group*/) const { return false; }
   // For software of which only its clients can tell whether it leads.

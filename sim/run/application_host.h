@@ -1,5 +1,6 @@
-// What a script has that stands for an application (Script::is_application()): TCP connections to
-// the nodes, news of the faults, and a say in when faults begin and end.
+// What a script has that hosts the machines of Plan::machines (Script::is_application()): their TCP
+// connections, news of the faults, a say in when faults begin and end, and an operator's control of
+// the nodes.
 #pragma once
 
 #include <cstdint>
@@ -12,72 +13,89 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/core/plan/plan.h"
-#include "sim/machine/network/sockets.h"
+#include "sim/run/cluster_system.h"
 
 namespace synchrodb::sim {
 
-// Event loop only.
+// Event loop only. A `client` is a position in Plan::machines, and a `node` an index. An unknown
+// one throws ScriptError, as does an unknown connection.
 class ApplicationHost {
  public:
-  struct Controls {
-    // The times of the plan's faults, and its faulty_time, count from this call. Once.
-    std::function<void()> begin_faults;
-    // Ends the faulty phase early, and starts the nodes that are down.
-    std::function<void()> end_faults;
-    // The nodes that a load balancer would choose from: they run, and know a leader.
-    std::function<std::vector<NodeId>()> ready_nodes;
-    // Has the script asked again at this moment, but not within this call.
-    std::function<void()> wake;
-    // Whether a partition cuts the link from one node to another.
-    std::function<bool(NodeId, NodeId)> is_cut;
-    // Of programs: the machine that faults take for the leader.
-    std::function<void(std::optional<std::uint32_t>)> set_leader;
-    // Of programs: ends those of a machine that got SIGTERM, if they are still stopping.
-    std::function<void(std::uint32_t)> kill_if_stopping;
-  };
-
   struct SocketChange {
     std::uint64_t connection = 0;
     Socket::State state{};
     std::string bytes;  // that have arrived since the last change
   };
-
-  struct FaultChange {
-    std::uint64_t serial = 0;  // the same at its beginning and its end
-    FaultAction action;        // its `nodes` are the victims
-    bool begins = false;
+  struct Accepted {
+    std::uint64_t connection = 0;
+    std::uint32_t client = 0;
+    std::uint16_t port = 0;
   };
 
-  // `sockets` outlives this. `endpoints`: the clients' ids on the network.
-  ApplicationHost(Sockets& sockets, std::vector<NodeId> endpoints, Controls controls);
+  // The references outlive this. `wake` has the script asked again at this moment, but not within
+  // the call.
+  ApplicationHost(World& world, ClusterSystem& system, std::function<void()> wake);
 
-  const Controls& controls() const { return controls_; }
-
-  // Begins to connect, and returns the connection's number. These four throw ScriptError for an
-  // unknown client or connection.
-  std::uint64_t open(std::uint32_t client, NodeId node, std::uint16_t port);
-  void write(std::uint64_t connection, std::string_view bytes);
-  void set_keepalive(std::uint64_t connection, Duration idle);
+  // ---- Connections. Dialling returns the connection's number at once.
+  std::uint64_t dial(std::uint32_t client, NodeId server, std::uint16_t port);
+  NodeId endpoint_of(std::uint32_t client) const;
+  void listen(std::uint32_t client, std::uint16_t port);
+  void unlisten(std::uint32_t client, std::uint16_t port);
+  Socket& socket_of(std::uint64_t connection);
   void close(std::uint64_t connection);
-  void close_all();
+  // Without power its connections are silent, and nothing reaches it.
+  void set_power(std::uint32_t client, bool is_on);
 
-  // What has happened since the last call.
+  // ---- What has happened since the last call.
+  std::vector<Accepted> take_accepted();
   std::vector<SocketChange> take_socket_changes();
-  std::vector<FaultChange> take_fault_changes();
+  std::vector<Nemesis::Change> take_fault_changes();
 
-  // For the nemesis.
-  void note(FaultChange change);
+  // ---- Faults.
+  // The times of the plan's faults, and its faulty_time, count from this call. Once.
+  void begin_faults();
+  // Ends the faulty phase early, and starts the nodes that are down.
+  void end_faults() { world_.end_faults(); }
+  // Begins a valid fault that the plan does not have.
+  void strike(FaultAction action);
+  // A fault that the script has carried out has hit something.
+  void count_hit(FaultKind kind) { context().counters.apply_and_strike(kind); }
+  bool is_cut(NodeId from, NodeId to) const;
+
+  // ---- The nodes.
+  // Those that a load balancer would choose from: they run, and know a leader.
+  std::vector<NodeId> ready_nodes() const;
+  // Of programs: the node that faults take for the leader.
+  void set_leader(std::optional<std::uint32_t> node);
+  enum class Operation : std::uint8_t {
+    kKillIfStopping,  // after SIGTERM
+    kKill,            // after these two nothing but kStart starts the node
+    kTerminate,
+    kStart,
+    kWipe,
+  };
+  // Takes effect at this moment, but not within the call.
+  void operate(std::uint32_t node, Operation operation);
+
+  const MachineContext& context() const { return system_.context(); }
+  const Plan& plan() const { return system_.plan(); }
+  void wake() const { wake_(); }
+  // Keeps something of the script's that must end before the world does.
+  void keep(std::shared_ptr<void> part) { kept_.push_back(std::move(part)); }
+  void tear_down();
 
  private:
-  Socket& socket_of(std::uint64_t connection);
+  std::uint64_t add(std::shared_ptr<Socket> socket);
 
-  Sockets& sockets_;
+  World& world_;
+  ClusterSystem& system_;
   std::vector<NodeId> endpoints_;
-  Controls controls_;
+  std::function<void()> wake_;
   std::map<std::uint64_t, std::shared_ptr<Socket>> open_;
   std::set<std::uint64_t> changed_;
-  std::vector<FaultChange> faults_;
+  std::vector<Accepted> accepted_;
+  std::vector<Nemesis::Change> faults_;
+  std::vector<std::shared_ptr<void>> kept_;
   std::uint64_t last_connection_ = 0;
 };
 

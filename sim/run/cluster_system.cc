@@ -55,11 +55,8 @@ ClusterSystem::ClusterSystem(World& world, const Plan& plan, const RunOptions& o
 }
 
 std::vector<NodeId> ClusterSystem::client_endpoints() const {
-  std::vector<NodeId> ids;
-  ids.reserve(plan_.workload.clients);
-  for (std::uint32_t i = 0; i < plan_.workload.clients; ++i) {
-    ids.push_back(NodeId{kFirstClientEndpoint + i});
-  }
+  std::vector<NodeId> ids(std::max<std::size_t>(plan_.workload.clients, plan_.machines.size()));
+  for (std::size_t i = 0; i < ids.size(); ++i) ids[i] = NodeId{kFirstClientEndpoint + i};
   return ids;
 }
 

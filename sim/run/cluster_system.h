@@ -35,12 +35,13 @@ class ClusterSystem : public System {
   std::optional<std::string> excuse_for_outage() const override;
 
   const MachineContext& context() const { return context_; }
+  const Plan& plan() const { return plan_; }
   Machines& machines() { return machines_; }
   virtual Nemesis& nemesis() = 0;
   // Empty unless the run has ended at RunOptions::stop_at.
   std::vector<NodeContents>& contents() { return contents_; }
 
-  // The ids of the plan's clients on the network.
+  // The ids of the plan's clients on the network. The first are those of Plan::machines.
   std::vector<NodeId> client_endpoints() const;
   // Makes one of a script's clients, which are numbered from 0.
   virtual std::unique_ptr<ScriptClient> make_script_client(std::uint32_t number,

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/format.h"
 #include "bindings/python/core/bind.h"
 #include "bindings/python/core/errors.h"
 #include "bindings/python/core/fields.h"
@@ -36,6 +37,7 @@ using sim::DrawOverride;
 using sim::FaultAction;
 using sim::Plan;
 using sim::PlanBranch;
+using sim::PlannedMachine;
 using sim::PlannedOperation;
 using sim::PlanShape;
 using sim::Vocabulary;
@@ -63,17 +65,18 @@ py::tuple from_values(const std::vector<T>& values) {
   return items;
 }
 
-Field<FaultAction> victims_field() {
-  return {"nodes", "the victims, as indexes of founding members; empty: `target` decides",
-          [](const FaultAction& action) -> py::object { return from_values(action.nodes); },
-          [](FaultAction& action, py::handle given) {
+template <class T>
+Field<T> numbers_field(const char* name, std::vector<std::uint32_t> T::*member, const char* wanted,
+                       const char* doc) {
+  return {name, doc, [member](const T& value) -> py::object { return from_values(value.*member); },
+          [name, member, wanted](T& value, py::handle given) {
             if (PySequence_Check(given.ptr()) == 0 || py::isinstance<py::str>(given)) {
-              refuse_type("nodes", "a list of indexes", given);
+              refuse_type(name, wanted, given);
             }
-            action.nodes.clear();
+            std::vector<std::uint32_t>& numbers = value.*member;
+            numbers.clear();
             for (const py::handle item : given) {
-              action.nodes.push_back(
-                  to_unsigned(item, "nodes[" + std::to_string(action.nodes.size()) + "]"));
+              numbers.push_back(to_unsigned(item, formatted("{}[{}]", name, numbers.size())));
             }
           }};
 }
@@ -86,9 +89,13 @@ const std::vector<Field<FaultAction>>& fault_fields() {
             "strikes when this next happens on a node, from `at` on; empty: at `at`"),
       field("lasting", &FaultAction::lasting,
             "seconds; 0: momentary, or for the rest of the faulty phase"),
-      victims_field(),
+      numbers_field("nodes", &FaultAction::nodes, "a list of indexes",
+                    "the victims, as indexes of founding members; empty: `target` decides"),
       field("target", &FaultAction::target,
-            "chosen when it strikes: leader, follower, followers, random, minority, majority, all"),
+            "chosen when it strikes: leader, follower, followers, random, minority, majority, all, "
+            "or "
+            "the name or role of one of the plan's machines"),
+      field("action", &FaultAction::action, "of operator-action: the name of the user's action"),
       field("message", &FaultAction::message,
             "of loss and reordering: only this message type of a protocol"),
       field("parameters", &FaultAction::parameters, "by name; absent ones take the default")};
@@ -139,6 +146,29 @@ const std::vector<Field<PlannedOperation>>& operation_fields() {
   return fields;
 }
 
+const std::vector<Field<PlannedMachine>>& machine_fields() {
+  static const std::vector<Field<PlannedMachine>> fields{
+      field("name", &PlannedMachine::name, "by which faults aim at it"),
+      field("role", &PlannedMachine::role, "process, service, machine, client or operator"),
+      numbers_field("ports", &PlannedMachine::ports, "a list of ports",
+                    "at which others reach it in a run without faults"),
+      field("serves_check", &PlannedMachine::serves_check,
+            "of a service: it runs until the check has ended"),
+      field("supervised", &PlannedMachine::supervised, "why greenlets cannot host it"),
+      field("prepared", &PlannedMachine::prepared,
+            "the digest of the files that its disk begins with")};
+  return fields;
+}
+
+Field<Plan> machines_field() {
+  return {"machines", "a tuple of PlannedMachine: those besides the nodes",
+          [](const Plan& plan) -> py::object { return from_values(plan.machines); },
+          [](Plan& plan, py::handle given) {
+            plan.machines =
+                to_values<PlannedMachine>(given, "machines", "a list of PlannedMachine");
+          }};
+}
+
 Field<Plan> protocol_field() {
   return {"protocol", "the Vocabulary of the protocol that it is for",
           [](const Plan& plan) -> py::object { return py::cast(plan.protocol); },
@@ -167,7 +197,7 @@ const std::vector<Field<Plan>>& plan_fields() {
       field("system", &Plan::system, "whose rules it keeps: synchrodb, protocol or programs"),
       field("seed", &Plan::seed, "the seed that generated it; information only"),
       field("noise_key", &Plan::noise_key, "from which all small draws come"),
-      field("nodes", &Plan::nodes, "founding members, 1 to 31"),
+      field("nodes", &Plan::nodes, "founding members, 1 to 31; 0: it has only `machines`"),
       field("time", &Plan::time, "seconds of the faulty phase and the healing together"),
       field("faulty_time", &Plan::faulty_time,
             "seconds of the faulty phase; two thirds of `time` if not given"),
@@ -209,6 +239,7 @@ const std::vector<Field<Plan>>& plan_fields() {
             "properties whose violations are counted, but are not the verdict"),
       protocol_field(),
       operations_field(),
+      machines_field(),
       field("needs", &Plan::needs,
             "what the run was made with besides the plan; only a Test that has these runs it")};
   return fields;
@@ -310,6 +341,14 @@ void bind_plan(py::module_& module) {
               [](Vocabulary& value, const py::dict&) { value_of(sim::validate(value)); });
   py::class_<PlannedOperation> operation(module, "PlannedOperation", "One operation of a client.");
   bind_fields(operation, operation_fields(), "PlannedOperation", as_given);
+  py::class_<PlannedMachine> machine(module, "PlannedMachine", "A machine besides the nodes.");
+  bind_fields(machine, machine_fields(), "PlannedMachine", as_given);
+  module.def(
+      "suits_machines",
+      [](const std::string& name) {
+        return sim::find_fault(name).transform(sim::suits_machines).value_or(false);
+      },
+      py::arg("fault"), "Whether a fault can strike one of a plan's machines.");
   bind_plan_class(module);
   py::class_<PlanShape> shape(module, "PlanShape", "What is fixed; a seed draws the rest.");
   bind_fields(shape, shape_fields(), "PlanShape",

@@ -67,6 +67,7 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
     from .analysis.service import Service
     from .analysis.statistics import Rate
     from .apps.app import App
+    from .apps.machine import Machine
     from .checkers.judging import check
     from .client import Client
     from .exploration.campaigns import Campaign, campaign
@@ -81,6 +82,7 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
     from .runs.run import Run, simulate
     from .runs.shrinking import shrink
     from .runs.travel import likelihood
+    from .servers.actions import action
     from .servers.base import Cluster
     from .servers.cluster import ClusterError, LocalCluster
     from .simulation.interactive import SimulatedCluster
@@ -88,6 +90,7 @@ if TYPE_CHECKING:  # what __getattr__ below imports when it is first used
     from .simulation.scripted import invariant, live_nemesis
     from .store import Store
     from .systems.etcd import Etcd
+    from .systems.json_lines import JsonLinesClient
     from .systems.key_value import KeyValueClient, Versioned
     from .systems.nats import Nats
     from .systems.redis_cluster import RedisCluster
@@ -115,8 +118,10 @@ _LAZY = {
     "Etcd": "systems.etcd",
     "Explanation": "runs.explaining",
     "History": "histories.history",
+    "JsonLinesClient": "systems.json_lines",
     "KeyValueClient": "systems.key_value",
     "LocalCluster": "servers.cluster",
+    "Machine": "apps.machine",
     "Maelstrom": "maelstrom",
     "Nats": "systems.nats",
     "Nemesis": "nemesis",
@@ -134,6 +139,7 @@ _LAZY = {
     "Table": "histories.table",
     "Test": "test",
     "Versioned": "systems.key_value",
+    "action": "servers.actions",
     "campaign": "exploration.campaigns",
     "check": "checkers.judging",
     "compare": "exploration.comparisons",
@@ -159,7 +165,7 @@ __all__ = [
     "generators", "nemesis", "protocol", "store", "strategies", "workloads",
     "Cluster", "Etcd", "RedisCluster", "RedisSentinel", "App", "Program", "Maelstrom", "maelstrom",
     "KeyValueClient", "Nats", "Redis", "Versioned",
-    "Comparison", "Service", "compare",
+    "Comparison", "Service", "compare", "JsonLinesClient", "Machine", "action",
 ]
 
 

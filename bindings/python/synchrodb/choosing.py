@@ -15,6 +15,7 @@ from .backends.cluster_workload import require_python_code
 from .backends.programs import Programs
 from .backends.protocol import hosting
 from .backends.scripted import Scripted
+from .hosting.watchers import Watching
 from .maelstrom.backend import MaelstromNodes
 from .maelstrom.host import Maelstrom
 from .nemesis import Nemesis, app_swarm
@@ -27,10 +28,13 @@ from .workloads.base import Workload
 def simulated_backend(test: TestSpec) -> Backend:
     """What runs a test's plans in the simulator."""
     workload, system = test.workload, test.system
+    watching = Watching(test.invariants, test.live_nemeses)
     if isinstance(workload, App):
-        return Application(workload) if system is None else ApplicationOnSystem(system, workload)
+        return (Application(workload, watching=watching) if system is None
+                else ApplicationOnSystem(system, workload, watching=watching))
     if system is not None:
-        return Programs(system, workload, test.generator, test.checker, test.options)
+        return Programs(system, workload, test.generator, test.checker, test.options,
+                        watching=watching)
     if test.plain:
         return Builtin(test.checker)
     return dataclasses.replace(
@@ -103,7 +107,7 @@ def check_workload(test: TestSpec) -> None:
     if not isinstance(test.workload, (Workload, App)):
         raise TypeError("workload: must be a Workload, such as workloads.register(), not "
                         f"{type(test.workload).__name__}")
-    for name in ("generator", "checker", "invariants", "live_nemeses", "protocol"):
+    for name in ("generator", "checker", "protocol"):
         if isinstance(test.workload, App) and getattr(test, name):
             raise _core.InvalidInput(f"{name}: a test of an App has none; the program decides "
                                      "what it sends, and its assertions judge the run")
@@ -132,13 +136,10 @@ def checked_system(test: TestSpec) -> Cluster | None:
     if not isinstance(system, Cluster):
         given = f"the class {system.__name__}" if isinstance(system, type) else repr(system)
         raise TypeError(f"system: must be a Cluster, such as synchrodb.Etcd(3), not {given}")
-    for name, default in (("protocol", None), ("invariants", ()), ("live_nemeses", ()),
-                          ("strategy", "fifo"), ("defect", "")):
+    for name, default in (("protocol", None), ("strategy", "fifo"), ("defect", "")):
         if (getattr(test, name) or default) != default:
             raise _core.Unsupported(f"{name}: is for the simulator's own nodes, and not for "
                                     f"the servers of {type(system).__name__}")
     if not isinstance(test.workload, App):
         require_python_code(test.workload)
-    elif not system.speaks_redis:
-        raise _core.Unsupported(f"system: an App needs Redis, not {type(system).__name__}")
     return system

@@ -129,7 +129,8 @@ class Test:
         which cannot draw that system's swarm, must still make the test."""
         backend = self.backend()
         is_built = not _core.why_missing(backend.plan_system)
-        return self._plan(0, backend, backend.draw_swarm if is_built else lambda *_: Injection())
+        return self._plan(0, backend, backend.draw_swarm if is_built else lambda *_: Injection(),
+                          may_run=False)
 
     def _check_tolerated(self) -> None:
         if not self.tolerated:
@@ -196,19 +197,19 @@ class Test:
         return self._plan(seed, backend, backend.draw_swarm)
 
     def _plan(self, seed: int, backend: Backend,
-              draw_swarm: Callable[..., Injection]) -> _core.Plan:
+              draw_swarm: Callable[..., Injection], may_run: bool = True) -> _core.Plan:
         time, until = self.time_limit, self._faulty_time
         # This refuses wrong sizes and options before a nemesis meets them.
         _core.PlanShape(nodes=self.nodes, time=time, options=self.options,
                         beyond_budget=self.beyond_budget)
-        declared = backend.vocabulary
+        declared, layout = backend.vocabulary, backend.layout(self, may_run)
 
         def inject() -> Injection:
             return compile(self.nemesis, nodes=self.nodes, until=until, time=time, seed=seed,
                            options=dict(self.options), processes=self.workload.clients,
                            vocabulary=declared, has_leader=backend.has_leader,
                            draw_swarm=draw_swarm, app_strikes=backend.app_strikes,
-                           first_node=first_node(backend.needs()))
+                           first_node=first_node(backend.needs()), layout=layout)
 
         injected = inject()
         repeats.check_faults(self.nemesis, injected.faults, lambda: inject().faults)
@@ -216,12 +217,13 @@ class Test:
         clients = (backend.workload_plan() if self.scripted
                    else _core.WorkloadPlan(**self.workload.builtin))
         encoded = any(action.fault == "bit-flip" for action in injected.faults)
+        options = backend.default_options(self, injected.faults) if layout.has_nodes else {}
         return _core.Plan(
-            system=backend.plan_system, seed=seed, noise_key=_core.noise_key(seed),
-            nodes=self.nodes, time=time, faulty_time=until, strategy=self.strategy,
-            encode_messages=encoded,
-            options={**backend.default_options(self, injected.faults), **injected.options,
-                     **self.options}, workload=clients,
+            system=backend.plan_system if layout.has_nodes else "programs", seed=seed,
+            noise_key=_core.noise_key(seed), nodes=self.nodes * layout.has_nodes,
+            machines=layout.machines, time=time, faulty_time=until, strategy=self.strategy,
+            encode_messages=encoded, options={**options, **injected.options, **self.options},
+            workload=clients,
             faults=injected.faults, buggify=injected.buggify, defect=self.defect, protocol=declared,
             beyond_budget=self.beyond_budget or injected.beyond_budget, tolerated=self.tolerated,
             needs=backend.needs())
@@ -291,7 +293,9 @@ class Test:
         test = self
         if not choosing.fixes_nodes(self) and (nodes := self._nodes_on(cluster)) != self.nodes:
             test = self.replace(nodes=nodes)
-        asked = test._plan_to_run(seed, plan and plan.replace(needs=()))
+        simulated = test.backend()
+        asked = test._plan_to_run(seed, plan.replace(needs=()) if plan else test._plan(
+            seed, simulated, simulated.draw_swarm, may_run=False))
         backend = choosing.real_backend(test, cluster, **how)
         return made(Run.execute(backend, asked, test, own_plan=plan is None))
 

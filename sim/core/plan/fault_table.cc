@@ -405,6 +405,13 @@ constexpr std::array kFaults{
               "copies are limited",
               "a zone that stays down: what was acknowledged must be on every majority",
               kMinorityOutageParameters},
+    FaultSpec{FaultKind::kOperatorAction,
+              "operator-action",
+              "operator",
+              "an operator does what the test's own code says, such as to promote a standby, to "
+              "compact, or to replace a disk",
+              "GitLab, 31 January 2017: a data folder was removed to set up a standby anew",
+              {}},
 };
 static_assert(kFaults.size() == static_cast<std::size_t>(FaultKind::kCount));
 

@@ -85,6 +85,8 @@ enum class FaultKind : std::uint8_t {
   // outage: these strike when the faulty phase ends
   kPowerOutage,
   kMinorityOutage,
+  // operator
+  kOperatorAction,
   kCount,
 };
 

@@ -22,6 +22,9 @@ constexpr std::array kOptions{
     OptionSpec{
         "crash-resets-connections", "", 0, 0, 1,
         "peers learn of a crash at once, as of a kill -9, although unsynced writes are lost"},
+    OptionSpec{"strike-first-boot", "", 0, 0, 1,
+               "what unmodified programs have written before the faults begin is not synced for "
+               "them, so a loss of power may take it"},
     OptionSpec{"rate-after-faults-percent", "percent", 100, 1, 100,
                "from two seconds after the last fault on, clients ask at this share of their rate"},
     OptionSpec{"end-after-ms", "ms", 0, 0, 600'000'000,

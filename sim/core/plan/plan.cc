@@ -12,6 +12,7 @@
 #include "sim/core/plan/fault_table.h"
 #include "sim/core/plan/options.h"
 #include "sim/core/plan/plan_text.h"
+#include "sim/core/plan/planned_machines.h"
 #include "sim/core/plan/property_table.h"
 #include "sim/core/plan/system_rules.h"
 #include "sim/core/plan/workload_table.h"
@@ -136,7 +137,20 @@ Result<> check_word(const std::string& field, const std::string& word, const Wor
   return invalid_field(field, in_quotes(word) + " is none of " + join(known, ", "));
 }
 
-Result<> check_aim(const std::string& field, const FaultAction& action, const Vocabulary& own) {
+// The names and roles of the plan's machines are targets too.
+Result<> check_target(const std::string& field, const std::string& target, const Plan& plan) {
+  if (!machines_called(plan, target).empty()) return {};
+  constexpr std::size_t kMostNames = 20;
+  std::vector<std::string_view> known(kTargets.begin(), kTargets.end());
+  for (const PlannedMachine& machine : plan.machines | std::views::take(kMostNames)) {
+    known.push_back(machine.name);
+    if (!std::ranges::contains(known, machine.role)) known.push_back(machine.role);
+  }
+  return check_word(field, target, known);
+}
+
+Result<> check_aim(const std::string& field, const FaultAction& action, const Plan& plan) {
+  const Vocabulary& own = plan.protocol;
   if (!action.message.empty() && action.fault != "loss" && action.fault != "reordering") {
     return invalid_field(field + ".message", "only loss and reordering aim at a message type");
   }
@@ -144,7 +158,7 @@ Result<> check_aim(const std::string& field, const FaultAction& action, const Vo
     return invalid_field(field + ".message", "needs a protocol that declares its message types");
   }
   if (own.empty()) {
-    if (Result<> r = check_word(field + ".target", action.target, kTargets); !r) return r;
+    if (Result<> r = check_target(field + ".target", action.target, plan); !r) return r;
     return check_word(field + ".on", action.on, kMoments);
   }
   if (Result<> r = check_word(field + ".target", action.target, own.targets()); !r) return r;
@@ -166,7 +180,8 @@ Result<> check_victims(const std::string& field, const FaultAction& action, cons
   if (!action.nodes.empty() && !action.target.empty()) {
     return invalid_field(field + ".target", "either nodes or a target, not both");
   }
-  if (Result<> r = check_aim(field, action, plan.protocol); !r) return r;
+  if (Result<> r = check_aim(field, action, plan); !r) return r;
+  if (Result<> r = check_aim_at_machines(field, action, plan); !r) return r;
   if (action.target == "there" && action.on.empty()) {
     return invalid_field(field + ".target",
                          "\"there\" is where something happened: it needs \"on\"");
@@ -360,6 +375,9 @@ Result<> check_fault_words(const PlanShape& shape) {
     if (spec_of(named.front()).family == "application") {
       return invalid_field("faults", in_quotes(word) + " needs an application: synchrodb app");
     }
+    if (spec_of(named.front()).family == "operator") {
+      return invalid_field("faults", in_quotes(word) + " needs a system that has actions");
+    }
     const auto groups = shape.options.find("groups");
     if (groups != shape.options.end() && groups->second == 1 &&
         named == std::vector{FaultKind::kSlotMove}) {
@@ -471,7 +489,9 @@ Result<> validate(const Plan& plan) {
                                               plan.version, kPlanVersion));
   }
   if (Result<> r = check_system(plan.system); !r) return r;
-  if (Result<> r = check_range("nodes", plan.nodes, 1, kMaxNodes); !r) return r;
+  const bool needs_nodes = plan.machines.empty() || plan.system == kDefaultSystem;
+  if (Result<> r = check_range("nodes", plan.nodes, needs_nodes ? 1 : 0, kMaxNodes); !r) return r;
+  if (Result<> r = check_machines(plan); !r) return r;
   if (Result<> r = check_time("time", plan.time); !r) return r;
   if (plan.faulty_time.ns < 0 || plan.faulty_time > plan.time) {
     return invalid_field("faulty_time", "must be 0 to the plan's time");

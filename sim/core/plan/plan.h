@@ -36,7 +36,7 @@ struct FaultAction {
   // The victims: indexes 0 … nodes-1 of founding members; or empty, and `target` decides at that
   // moment: "leader", "follower", "followers" (each but the leader), "random", "minority",
   // "majority", "all", "there" (only with `on`). Without a leader, the first three are a random
-  // node.
+  // node. The name of one of Plan::machines is a target too, and so is a role, for one that has it.
   std::vector<std::uint32_t> nodes;
   std::string target;
   std::map<std::string, std::int64_t> parameters;  // absent ones take the table's default
@@ -45,6 +45,8 @@ struct FaultAction {
   std::string on{};
   // Of `loss` and `reordering`: only messages of this type, on their way to a victim.
   std::string message{};
+  // Of `operator-action`: which of the user's actions.
+  std::string action{};
 
   bool operator==(const FaultAction&) const = default;
 };
@@ -86,13 +88,29 @@ struct PlanBranch {
   bool operator==(const PlanBranch&) const = default;
 };
 
+// A machine besides the nodes. It runs a process of an application, a server that such a process
+// uses, or a client. The simulator gives it a place on the network; the caller of the run hosts it.
+struct PlannedMachine {
+  std::string name;
+  std::string role;  // "process", "service", "machine", "client" or "operator"
+  // What a run without faults has shown. Only the caller reads the last three.
+  std::vector<std::uint32_t> ports{};  // at which others have reached it
+  bool serves_check = false;           // it must run until the application's check has ended
+  std::string supervised{};            // why greenlets cannot host it
+  std::string prepared{};              // the digest of the files that its disk begins with
+
+  bool is_server() const { return role == "machine" || !ports.empty(); }
+
+  bool operator==(const PlannedMachine&) const = default;
+};
+
 struct Plan {
   int version = kPlanVersion;
   // Whose rules the plan keeps (system_rules.h). Stands in JSON only where it is not the default.
   std::string system{kDefaultSystem};
   std::uint64_t seed = 0;       // that generated it; information only
   std::uint64_t noise_key = 0;  // from which all per-message, per-write … draws come
-  std::uint32_t nodes = 5;
+  std::uint32_t nodes = 5;      // 0: the test has only `machines`
   Duration time = seconds(60);  // of the faulty phase and the healing after it together
   // End of the faulty phase, from the start of the run: then every fault ends and what is broken is
   // healed, but for the nature of the run (`delay` and `disk-latency` from time 0 with lasting 0).
@@ -124,11 +142,18 @@ struct Plan {
   // invariant. Without these it would be another run, so only whoever has them may run the plan.
   // Stands in JSON only where there are some.
   std::vector<std::string> needs{};
+  // In the order of the clients' endpoints. Stands in JSON only where there are some.
+  std::vector<PlannedMachine> machines{};
 
   bool needs_protocol() const { return !protocol.empty() || operations.has_value(); }
 
   bool operator==(const Plan&) const = default;
 };
+
+// The positions in Plan::machines of those that have this name or role.
+std::vector<std::uint32_t> machines_called(const Plan& plan, std::string_view target);
+// Whether the fault can strike one of Plan::machines.
+bool suits_machines(FaultKind kind);
 
 // Inserts the action after all that are not later.
 void add_fault(Plan& plan, FaultAction action);

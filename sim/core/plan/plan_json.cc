@@ -189,6 +189,7 @@ void read_part(Fields& fields, FaultAction& action) {
   fields.read("nodes", action.nodes);
   fields.read("target", action.target);
   fields.read("message", action.message);
+  fields.read("action", action.action);
   fields.read("parameters", action.parameters);
 }
 
@@ -228,6 +229,25 @@ void read_part(Fields& fields, PlannedOperation& operation) {
   fields.read("at", operation.at);
   fields.read("client", operation.client);
   fields.read("json", operation.json);
+}
+
+void read_part(Fields& fields, PlannedMachine& machine) {
+  for (const char* name : {"name", "role"}) fields.require(name);
+  fields.read("name", machine.name);
+  fields.read("role", machine.role);
+  fields.read("ports", machine.ports);
+  fields.read("serves_check", machine.serves_check);
+  fields.read("supervised", machine.supervised);
+  fields.read("prepared", machine.prepared);
+}
+
+Json machine_json(const PlannedMachine& machine) {
+  Json json{{"name", machine.name}, {"role", machine.role}};
+  if (!machine.ports.empty()) json["ports"] = machine.ports;
+  if (machine.serves_check) json["serves_check"] = true;
+  if (!machine.supervised.empty()) json["supervised"] = machine.supervised;
+  if (!machine.prepared.empty()) json["prepared"] = machine.prepared;
+  return json;
 }
 
 void write_protocol_parts(const Plan& plan, Json& json) {
@@ -277,6 +297,7 @@ Plan read_fields(const Json& json, std::int64_t& version, std::string& problem) 
   fields.read("protocol", plan.protocol);
   if (fields.find("operations") != nullptr) fields.read("operations", plan.operations.emplace());
   fields.read("needs", plan.needs);
+  fields.read("machines", plan.machines);
   fields.refuse_unknown();
   return plan;
 }
@@ -324,6 +345,7 @@ Json action_json(const FaultAction& action) {
   if (!action.nodes.empty()) json["nodes"] = action.nodes;
   if (!action.target.empty()) json["target"] = action.target;
   if (!action.message.empty()) json["message"] = action.message;
+  if (!action.action.empty()) json["action"] = action.action;
   if (!action.parameters.empty()) json["parameters"] = action.parameters;
   return json;
 }
@@ -376,6 +398,9 @@ std::string write_plan(const Plan& plan) {
   if (!plan.tolerated.empty()) json["tolerated"] = plan.tolerated;
   write_protocol_parts(plan, json);
   if (!plan.needs.empty()) json["needs"] = plan.needs;
+  for (const PlannedMachine& machine : plan.machines) {
+    json["machines"].push_back(machine_json(machine));
+  }
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 

@@ -42,7 +42,7 @@ void guess_victims(FaultAction& action, std::uint32_t nodes, Draw& draw) {
   if (!is_among(action.target, {"random", "follower", "minority", "majority"})) return;
   std::uint32_t count = action.target == "minority" ? (nodes - 1) / 2 : 1;
   if (action.target == "majority") count = nodes / 2 + 1;
-  if (count == 0) return;
+  if (count == 0 || nodes == 0) return;
   action.target.clear();
   for (std::uint32_t node = 0; node < nodes; ++node) {
     if (draw.chance(count - action.nodes.size(), nodes - node)) action.nodes.push_back(node);

@@ -1,6 +1,8 @@
 // What of the unsynced writes and names survives: crashes and failed syncs.
 #include <algorithm>
+#include <functional>
 #include <map>
+#include <numeric>
 #include <set>
 
 #include "base/assert.h"
@@ -68,6 +70,7 @@ CrashReport SimDisk::crash(std::optional<CrashMode> mode, std::uint32_t tear) {
   forget_lost_files();
   stalled_until_ = stalled_operations_end_ = kernel_.now();
   feed(0, report.lost * 4096 + report.lost_names);
+  last_crash_ = report;
   return report;
 }
 
@@ -209,7 +212,11 @@ CrashReport SimDisk::lose_writes(CrashMode mode, std::uint32_t tear) {
       rewritten.insert(key);
       fates[undo.write] |= 1;
     } else if (rewritten.count(key) == 0) {
-      changed = changed || undo.inode->sector(undo.sector) != undo.old_bytes;
+      const SectorBytes written = undo.inode->sector(undo.sector);
+      changed = changed || written != undo.old_bytes;
+      report.changed_bytes[key.first] +=
+          std::transform_reduce(written.begin(), written.end(), undo.old_bytes.begin(),
+                                std::uint64_t{0}, std::plus{}, std::not_equal_to{});
       lied = lied || undo.doom == Doom::kLyingSync;
       undo.inode->set_sector(undo.sector, undo.old_bytes);
       fates[undo.write] |= 2;

@@ -175,6 +175,18 @@ void SimDisk::link(std::string_view existing, std::string_view name) {
   change_name({NameChange::Kind::kCreate, std::string(name), "", names_.find(existing)->second});
 }
 
+// Blocks of zeros stay holes: a preallocated log is mostly one.
+void SimDisk::preload(std::string_view name, std::string_view contents) {
+  SYNCHRODB_ASSERT(find(name) != nullptr && find(name)->size() == 0, "the file exists, empty");
+  static constexpr std::array<char, BlockPool::kBlockBytes> kZeros{};
+  Inode& inode = *names_.find(name)->second;
+  inode.set_size(contents.size());
+  for (std::size_t at = 0; at < contents.size(); at += kZeros.size()) {
+    const std::string_view block = contents.substr(at, kZeros.size());
+    if (block != std::string_view(kZeros.data(), block.size())) inode.write(at, block);
+  }
+}
+
 Result<std::vector<std::string>> SimDisk::list() {
   check_attached(incarnation_);
   std::vector<std::string> names;

@@ -67,6 +67,8 @@ struct CrashReport {
   std::size_t lost = 0;         // … of which these are gone
   std::size_t torn_writes = 0;  // writes of which some sectors survived and some did not
   std::size_t lost_names = 0;   // directory operations undone
+  // By the number of an inode, how many of its bytes are no longer what was written.
+  std::map<std::uint64_t, std::uint64_t> changed_bytes;
 };
 
 // A sector that does not hold what it should.
@@ -100,12 +102,15 @@ class SimDisk final : public Disk {
   const Inode* find(std::string_view name) const;
   // Gives an existing file another name, which is durable as a new file's is.
   void link(std::string_view existing, std::string_view name);
+  // Gives a file that is empty and synced these contents, durably and at once.
+  void preload(std::string_view name, std::string_view contents);
   // The options in force; changes apply to the operations that start afterwards.
   DiskOptions& options() { return options_; }
 
   // Power loss of the process's machine. What survives is drawn, by `mode` or a mode drawn as well.
   // Before Kernel::kill_owner(). `tear`: 512 or 4,096, the unit that survives or not as a whole.
   CrashReport crash(std::optional<CrashMode> mode = std::nullopt, std::uint32_t tear = 512);
+  const CrashReport& last_crash() const { return last_crash_; }
   // kill -9: the process dies, the page cache lives. Nothing is lost.
   void detach();
   // The process starts anew and may use the disk again.
@@ -263,6 +268,7 @@ class SimDisk final : public Disk {
   std::vector<NameChange> name_changes_;  // not durable yet, in order
   std::vector<Undo> undo_;                // in the order of writing
   std::vector<Wound> wounds_;
+  CrashReport last_crash_;
   std::uint64_t next_write_ = 1;
   std::uint64_t next_inode_ = 1;
   std::uint64_t incarnation_ = 1;

@@ -80,7 +80,12 @@ Nemesis::Nemesis(const MachineContext& world, Machines& machines, const Plan& pl
       clients_(std::move(clients)),
       links_(nature_of_links(plan)),
       disks_(nature_of_disks(plan)),
-      disturbances_(machines.size()) {}
+      disturbances_(machines.size()) {
+  for (std::uint32_t i = 0; i < plan.machines.size(); ++i) {
+    world.sockets.add_program(clients_.at(i));
+    if (plan.machines[i].is_server()) serving_guests_.push_back(i);
+  }
+}
 
 LinkOptions Nemesis::nature_of_links(const Plan& plan) {
   LinkOptions links;
@@ -167,13 +172,19 @@ void Nemesis::begin(const FaultAction& action, std::optional<std::uint32_t> ther
   auto active = std::make_unique<Active>();
   active->action = &action;
   active->kind = *kind;
-  if (spec_of(*kind).family != "application") active->victims = victims_of(action, there);
+  if (spec_of(*kind).family != "application") {
+    if (!is_aimed_at_guests(action)) active->victims = victims_of(action, there);
+    active->guests = guests_of(action, *kind);
+  }
   active->serial = ++next_serial_;
   Active& begun = *active;
   active_.emplace(begun.serial, std::move(active));
   for (const std::uint32_t victim : begun.victims) {
     // A fault of one message type is a rule of the network, and leaves the links alone.
     if (action.message.empty()) striking_[{begun.kind, victim}].insert(begun.serial);
+  }
+  for (const std::uint32_t guest : begun.guests) {
+    striking_[{begun.kind, kFirstGuest + guest}].insert(begun.serial);
   }
   count_disturbance(begun, 1);
   trace(begun, "fault-begins");
@@ -207,7 +218,9 @@ const FaultAction* Nemesis::planned_outage(FaultKind kind) const {
 }
 
 void Nemesis::record_outage(FaultKind kind, std::vector<std::uint32_t> victims) {
-  world_.counters.apply(kind);
+  if (const auto guests = machines_called(plan_, "machine"); on_fault && !guests.empty())
+    on_fault({++next_serial_, outage(kind), true, guests});
+  if (machines_.size() > 0) world_.counters.apply(kind);
   if (victims.empty()) return;
   world_.counters.strike(kind);
   Active active;
@@ -223,6 +236,9 @@ void Nemesis::end(std::uint64_t serial) {
   trace(over, "fault-ends");
   announce(over, false);
   for (const std::uint32_t victim : over.victims) striking_[{over.kind, victim}].erase(serial);
+  for (const std::uint32_t guest : over.guests) {
+    striking_[{over.kind, kFirstGuest + guest}].erase(serial);
+  }
   end_network(over);
   end_connection(over);
   end_clock(over);
@@ -235,11 +251,13 @@ void Nemesis::end(std::uint64_t serial) {
 
 void Nemesis::announce(const Active& active, bool begins) {
   if (!on_fault) return;
-  if (begins && spec_of(active.kind).family == "application")
-    world_.counters.offer_and_apply(active.kind);
+  const std::string family(spec_of(active.kind).family);
+  const bool is_of_guests = !active.guests.empty() && !is_among(family, {"network", "connection"});
+  if (begins && (is_of_guests || is_among(family, {"application", "operator"})))
+    world_.counters.offer(active.kind);
   FaultAction action = *active.action;
   action.nodes = active.victims;
-  on_fault(active.serial, std::move(action), begins);
+  on_fault({active.serial, std::move(action), begins, active.guests});
 }
 
 void Nemesis::count_disturbance(const Active& active, int by) {

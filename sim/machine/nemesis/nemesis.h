@@ -60,9 +60,15 @@ class Nemesis {
 
   // Called when a fault has begun or ended.
   std::function<void()> on_change;
-  // The same, with the fault's serial number and its action, whose `nodes` are the victims. Faults
-  // of the family "application" are carried out there.
-  std::function<void(std::uint64_t serial, FaultAction action, bool begins)> on_fault;
+  struct Change {
+    std::uint64_t serial = 0;  // the same at its beginning and its end
+    FaultAction action;        // its `nodes` are the victims among the nodes
+    bool begins = false;
+    std::vector<std::uint32_t> machines;  // the victims among Plan::machines
+  };
+  // The same, with the fault. Whoever hosts Plan::machines carries out there what is no fault of
+  // the network, and counts it if it has hit something.
+  std::function<void(Change)> on_fault;
   // Called once, when the fault that ends the faulty phase before its time is over (option
   // end-after-ms). Without it, the faulty phase lasts its time.
   std::function<void()> on_last;
@@ -73,6 +79,7 @@ class Nemesis {
     const FaultAction* action = nullptr;
     FaultKind kind{};
     std::vector<std::uint32_t> victims;
+    std::vector<std::uint32_t> guests;  // the victims among Plan::machines
     std::vector<RuleId> rules;
     std::vector<PartitionId> partitions;
     std::vector<std::pair<NodeId, NodeId>> clogged;
@@ -122,6 +129,13 @@ class Nemesis {
   std::vector<std::uint32_t> victims_of(const FaultAction& action,
                                         std::optional<std::uint32_t> there);
   std::vector<std::uint32_t> random_group(std::size_t size);
+  // guest_faults.cc: aiming at Plan::machines, which are called guests here.
+  static constexpr std::uint32_t kFirstGuest = 1 << 16;  // as a victim in striking_
+  bool is_aimed_at_guests(const FaultAction& action) const;
+  std::vector<std::uint32_t> guests_of(const FaultAction& action, FaultKind kind);
+  std::vector<NodeId> ids_of_guests(const std::vector<std::uint32_t>& guests) const;
+  // Between these a partition or a clog strikes.
+  std::vector<NodeId> sides_of(const Active& active) const;
   void trace(const Active& active, const char* what);
   void announce(const Active& active, bool begins);
 
@@ -148,7 +162,9 @@ class Nemesis {
   // What many faults of one moment make of the links is worked out once, when all have begun.
   void refresh_links_soon();
   LinkOptions link_options(NodeId from, NodeId to, std::uint32_t victim, bool towards_victim);
-  void refresh_connections(std::uint32_t victim);
+  void refresh_link(NodeId from, std::uint32_t sender, NodeId to, std::uint32_t receiver);
+  void refresh_connections(const Active& active);
+  void refresh_connections(NodeId endpoint, std::uint32_t victim);
   void restart_in_good_order(Machine& machine, Duration down);
   void refresh_disk(Machine& machine);
   void refresh_crash_mode(Machine& machine);
@@ -156,6 +172,7 @@ class Nemesis {
   void roll_back(Machine& machine, DiskImage& copy, Duration down);
 
   std::vector<NodeId> clients_;
+  std::vector<std::uint32_t> serving_guests_;
   LinkOptions links_;
   DiskOptions disks_;
   std::map<std::pair<FaultKind, std::uint32_t>, std::set<std::uint64_t>>

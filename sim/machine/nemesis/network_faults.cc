@@ -37,9 +37,12 @@ std::vector<NodeId> without(std::vector<NodeId> nodes, const std::vector<NodeId>
 
 void Nemesis::begin_network(Active& active) {
   if (!active.action->message.empty()) return aim_at_messages(active);
-  const std::vector<NodeId> ids = machines_.ids();
+  const std::vector<NodeId> ids = sides_of(active);
   std::vector<NodeId> victims = ids_of(active.victims);
-  const bool aimed = !active.action->nodes.empty() || victims.size() < machines_.founders();
+  const bool aimed = !active.action->nodes.empty() || !active.guests.empty() ||
+                     victims.size() < machines_.founders();
+  victims.append_range(ids_of_guests(active.guests));
+  if (ids.size() < 2 && plan_.nodes == 0) return;
   switch (active.kind) {
     case FaultKind::kDelay:
     case FaultKind::kBimodalDelay:
@@ -60,7 +63,8 @@ void Nemesis::begin_network(Active& active) {
                              ? partition_halves(ids, random_)
                              : partition_minority(ids, random_));
     case FaultKind::kPartitionIsolateOne: {
-      if (active.action->nodes.empty() && active.action->target.empty()) victims.resize(1);
+      if (active.action->nodes.empty() && active.action->target.empty() && !victims.empty())
+        victims.resize(1);
       const std::int64_t peer = parameter(active, "peer");
       const auto peers =
           peer < 0 ? ids : std::vector{machines_[static_cast<std::uint32_t>(peer)].id()};
@@ -69,7 +73,7 @@ void Nemesis::begin_network(Active& active) {
     case FaultKind::kPartitionIsolateLeader: {
       const Machine* leader = leader_of(faulted_group());
       if (leader == nullptr) return world_.counters.offer(active.kind);
-      return cut(active, isolate(ids, leader->id()));
+      return cut(active, isolate(machines_.ids(), leader->id()));
     }
     case FaultKind::kPartitionBridge:
       if (victims.empty() || (!aimed && victims.size() > 1))
@@ -118,7 +122,7 @@ void Nemesis::on_leader(Machine& leader, GroupId group) {
 void Nemesis::clog(Active& active) {
   const auto ppm = static_cast<std::uint64_t>(parameter(active, "percent")) * 10'000;
   const bool aimed = parameter(active, "aimed") != 0;
-  const std::vector<NodeId> ids = machines_.ids();
+  const std::vector<NodeId> ids = sides_of(active);
   for (const NodeId from : ids) {
     for (const NodeId to : ids) {
       const bool spared = aimed && !strikes(active, from) && !strikes(active, to);
@@ -137,8 +141,10 @@ void Nemesis::end_network(Active& active) {
 }
 
 bool Nemesis::strikes(const Active& active, NodeId node) const {
-  return std::any_of(active.victims.begin(), active.victims.end(),
-                     [&](std::uint32_t victim) { return machines_[victim].id() == node; });
+  return std::ranges::any_of(active.victims,
+                             [&](std::uint32_t one) { return machines_[one].id() == node; }) ||
+         std::ranges::any_of(active.guests,
+                             [&](std::uint32_t one) { return clients_[one] == node; });
 }
 
 void Nemesis::refresh_links_soon() {
@@ -151,21 +157,21 @@ void Nemesis::refresh_links_soon() {
 
 // Links are what the latest fault of each kind makes of their nature.
 void Nemesis::refresh_links() {
+  const auto refresh_clients_of = [this](NodeId server, std::uint32_t victim) {
+    for (std::uint32_t i = 0; i < clients_.size(); ++i) {
+      if (clients_[i] == server) continue;
+      refresh_link(server, victim, clients_[i], kFirstGuest + i);
+      refresh_link(clients_[i], kFirstGuest + i, server, victim);
+    }
+  };
   for (std::uint32_t i = 0; i < machines_.size(); ++i) {
-    const NodeId node = machines_[i].id();
-    for (const NodeId client : clients_) {
-      world_.network.set_link(node, client, link_options(node, client, i, false));
-      world_.network.set_link(client, node, link_options(client, node, i, true));
-    }
+    refresh_clients_of(machines_[i].id(), i);
     for (std::uint32_t j = 0; j < machines_.size(); ++j) {
-      if (i == j) continue;
-      const NodeId peer = machines_[j].id();
-      LinkOptions options = link_options(node, peer, i, false);
-      const LinkOptions inbound = link_options(node, peer, j, true);
-      // A fault that strikes the receiver only shows there.
-      if (options == links_) options = inbound;
-      world_.network.set_link(node, peer, options);
+      if (i != j) refresh_link(machines_[i].id(), i, machines_[j].id(), j);
     }
+  }
+  for (const std::uint32_t guest : serving_guests_) {
+    refresh_clients_of(clients_[guest], kFirstGuest + guest);
   }
   for (const FaultAction& action : plan_.faults) {
     if (!is_nature(action) || action.fault != "link-bias") continue;
@@ -176,6 +182,13 @@ void Nemesis::refresh_links() {
       world_.network.set_link(from, to, options);
     }
   }
+}
+
+void Nemesis::refresh_link(NodeId from, std::uint32_t sender, NodeId to, std::uint32_t receiver) {
+  LinkOptions options = link_options(from, to, sender, false);
+  // A fault that strikes the receiver only shows there.
+  if (options == links_) options = link_options(from, to, receiver, true);
+  world_.network.set_link(from, to, options);
 }
 
 template <class Predicate>

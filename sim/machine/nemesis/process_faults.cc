@@ -45,8 +45,8 @@ void Nemesis::begin_process(Active& active) {
         machine.pause(active.kind == FaultKind::kPauseClockStopped);
         break;
       case FaultKind::kSlowNode:
-        world_.counters.offer_and_apply(active.kind);
-        if (machine.running()) world_.counters.strike(active.kind);
+        world_.counters.offer(active.kind);
+        if (machine.running()) world_.counters.apply_and_strike(active.kind);
         world_.kernel.set_lag(machine.owner(), microseconds(parameter(active, "extra-us")));
         break;
       case FaultKind::kWipedUnderOldName:

@@ -20,7 +20,7 @@ std::shared_ptr<Socket> Sockets::connect(NodeId from, NodeId to, std::uint16_t p
 
 void Sockets::kill(NodeId endpoint, bool power_lost) {
   std::erase_if(listeners_, [endpoint](const auto& one) { return one.first.first == endpoint; });
-  if (power_lost && options_.carries_all_traffic) {
+  if (power_lost && runs_program(endpoint)) {
     unpowered_.insert(endpoint);
     for (const auto& [serial, socket] : open_[endpoint]) socket->vanish();
   }
@@ -30,14 +30,23 @@ void Sockets::kill(NodeId endpoint, bool power_lost) {
   }
 }
 
-std::size_t Sockets::reset_connections(NodeId node, bool peers) {
+template <class Predicate>
+std::size_t Sockets::reset_those(NodeId endpoint, Predicate is_struck) {
   std::size_t count = 0;
-  for (const auto& [serial, socket] : open_[node]) {
-    if (socket->broken() || !(peers || socket->wire_->is_client)) continue;
+  for (const auto& [serial, socket] : open_[endpoint]) {
+    if (socket->broken() || !is_struck(*socket)) continue;
     socket->reset();
     ++count;
   }
   return count;
+}
+
+std::size_t Sockets::reset_connections(NodeId node, bool peers) {
+  return reset_those(node, [peers](const Socket& one) { return peers || one.wire_->is_client; });
+}
+
+std::size_t Sockets::reset_accepted(NodeId endpoint) {
+  return reset_those(endpoint, [](const Socket& one) { return one.side_ == 1; });
 }
 
 }  // namespace synchrodb::sim

@@ -21,7 +21,7 @@ struct SocketOptions {
   bool carries_all_traffic = false;
 };
 
-// Of the connections that a node has accepted from clients.
+// Of the connections that a node has accepted from clients, and of all those of a program.
 struct ConnectionFaults {
   std::uint64_t reset_ppm = 0;  // so many replies are lost to a reset
   std::uint64_t stall_ppm = 0;  // so many segments hang ...
@@ -56,14 +56,24 @@ class Sockets {
   // something, or a keepalive probe, after power_on().
   void kill(NodeId endpoint, bool power_lost);
   void power_on(NodeId endpoint) { unpowered_.erase(endpoint); }
+  // What SocketOptions::carries_all_traffic says holds for this endpoint and its connections.
+  void add_program(NodeId endpoint) { programs_.insert(endpoint); }
 
-  void set_faults(NodeId node, const ConnectionFaults& faults) { faults_[node] = faults; }
+  void set_faults(NodeId endpoint, const ConnectionFaults& faults) { faults_[endpoint] = faults; }
   // Resets the node's connections with clients, or with `peers` those with other nodes too. Returns
   // how many.
   std::size_t reset_connections(NodeId node, bool peers);
+  // The same for those that the endpoint has accepted.
+  std::size_t reset_accepted(NodeId endpoint);
 
  private:
   friend class Socket;
+
+  bool runs_program(NodeId endpoint) const {
+    return options_.carries_all_traffic || programs_.contains(endpoint);
+  }
+  template <class Predicate>
+  std::size_t reset_those(NodeId endpoint, Predicate is_struck);
 
   Kernel& kernel_;
   Network& network_;
@@ -75,6 +85,7 @@ class Sockets {
   std::map<NodeId, std::uint64_t> dialled_;
   std::map<NodeId, ConnectionFaults> faults_;
   std::set<NodeId> unpowered_;
+  std::set<NodeId> programs_;
   std::uint64_t last_serial_ = 0;
 };
 

@@ -14,7 +14,8 @@ Socket::Wire::Wire(Sockets& its_sockets, NodeId from, NodeId to, std::uint16_t i
       is_client(from_client),
       number(++sockets.dialled_[from]),
       ends{End{from}, End{to}},
-      random(sockets.streams_.stream("connection", from.value, number)) {}
+      random(sockets.streams_.stream("connection", from.value, number)),
+      counts_faults_(sockets.runs_program(from) || sockets.runs_program(to)) {}
 
 void Socket::Wire::send_bytes(std::size_t side, std::string_view bytes) {
   constexpr int kMaxCuts = 3;
@@ -32,9 +33,8 @@ void Socket::Wire::send(std::size_t side, Segment segment, std::size_t weight, D
   End& end = ends[side];
   const NodeId to = ends[1 - side].endpoint;
   Network& network = sockets.network_;
-  segment.due =
-      sockets.kernel_.now() + hold +
-      network.segment_delay(end.endpoint, to, weight, random, sockets.options_.carries_all_traffic);
+  segment.due = sockets.kernel_.now() + hold +
+                network.segment_delay(end.endpoint, to, weight, random, counts_faults_);
   const bool has_data =
       segment.kind == Segment::Kind::kBytes || segment.kind == Segment::Kind::kValue;
   if (has_data && is_client && !suffer_faults(side, segment)) return reset_both();
@@ -45,9 +45,15 @@ void Socket::Wire::send(std::size_t side, Segment segment, std::size_t weight, D
 }
 
 bool Socket::Wire::suffer_faults(std::size_t side, Segment& segment) {
-  const auto found = sockets.faults_.find(ends[1].endpoint);
-  if (found == sockets.faults_.end()) return true;
-  const ConnectionFaults& faults = found->second;
+  if (sockets.faults_.empty()) return true;
+  ConnectionFaults faults;
+  for (const End& end : ends) {
+    const auto found = sockets.faults_.find(end.endpoint);
+    if (found == sockets.faults_.end()) continue;
+    faults.reset_ppm = std::max(faults.reset_ppm, found->second.reset_ppm);
+    faults.stall_ppm = std::max(faults.stall_ppm, found->second.stall_ppm);
+    faults.stall = std::max(faults.stall, found->second.stall);
+  }
   const auto strikes = [this](FaultKind kind, std::uint64_t ppm) {
     if (ppm == 0) return false;
     sockets.counters_.offer(kind);
@@ -77,8 +83,7 @@ void Socket::Wire::pass_on(std::size_t side) {
   const TrueTime now = sockets.kernel_.now();
   const NodeId to = ends[1 - side].endpoint;
   if (sockets.network_.blocks(end.endpoint, to) || sockets.unpowered_.contains(to)) {
-    if (sockets.options_.carries_all_traffic)
-      sockets.network_.count_blocked_segment(end.endpoint, to);
+    if (counts_faults_) sockets.network_.count_blocked_segment(end.endpoint, to);
     // With both sockets closed, nobody would retransmit.
     if (ends[0].socket == nullptr && ends[1].socket == nullptr) return;
     end.outgoing.front().due = now + kRetransmission;

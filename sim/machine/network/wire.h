@@ -52,6 +52,7 @@ class Socket::Wire : public std::enable_shared_from_this<Wire> {
   void arrive(std::size_t side, Segment segment);
   void accept();
 
+  bool counts_faults_;  // those of its links
   bool accepted_ = false;
 };
 

@@ -80,6 +80,10 @@ struct Frame {
     // limit in bytes.
     kOutline,  //
     kTrace,    // token: the run's time at which it begins
+
+    // ---- More of the machine, in the first turn.
+    kDataFolder,    // data: the path at which kDataFolder is mounted too
+    kOpenLoopback,  // other machines reach what listens only at 127.0.0.1
   };
 
   Kind kind{};
@@ -95,6 +99,7 @@ inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::m
 // Where programs find the simulated disk, and the file id of that folder.
 inline constexpr std::string_view kDiskPath = "/simulated";
 inline constexpr std::uint64_t kRootFolder = 1;
+inline constexpr std::string_view kDataFolder = "/simulated/data";
 // The supervisor's descriptor for its end of the channel.
 inline constexpr int kChannelDescriptor = 3;
 

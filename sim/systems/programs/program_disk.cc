@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/format.h"
+#include "base/text.h"
 #include "sim/core/support/script_error.h"
 #include "sim/systems/programs/launch_files.h"
 
@@ -15,6 +16,9 @@ namespace {
 
 constexpr std::size_t kMaxListedBytes = 1 << 20;
 constexpr std::size_t kMaxDirtySectors = (64 << 20) / kSectorBytes;
+// Linux writes dirty pages back after this time.
+constexpr Duration kWriteBackInterval = seconds(30);
+constexpr std::size_t kMostLossesNamed = 8;
 
 // Switches a disk's faults off while it lives.
 class WithoutFaults {
@@ -40,7 +44,12 @@ std::pair<std::string, std::string> split_at(const std::string& text, std::size_
 }
 
 std::int64_t mode_of(const Launch::File& file) {
+  if (S_ISLNK(file.mode)) return file.mode;
   return (file.contents ? S_IFREG : S_IFDIR) | (file.mode & 07777);
+}
+
+std::string link_target_of(const Launch::File& file) {
+  return S_ISLNK(file.mode) ? file.contents.value_or("") : "";
 }
 
 [[noreturn]] void refuse_path(const std::string& path) {
@@ -60,10 +69,12 @@ ProgramDisk::FileId ProgramDisk::find(const std::string& entry) {
 
 // ---- A machine's start.
 
-Frames ProgramDisk::mount(const std::vector<Launch::File>& files) {
+Frames ProgramDisk::mount(const std::vector<Launch::File>& files, TrueTime now) {
   const WithoutFaults without_faults(disk_);
+  last_write_back_ = now;
   open_all();
   for (const Launch::File& file : files) install(file);
+  if (!files.empty()) static_cast<void>(sync_names());
   Frames frames{{Frame::Kind::kDisk, next_id_}};
   std::set<FileId> restored;
   restore(kRootFolder, restored, frames);
@@ -89,42 +100,40 @@ void ProgramDisk::install(const Launch::File& file) {
     name.erase(0, slash + 1);
   }
   const std::string entry = entry_in(folder, name);
-  if (file.removed) {
-    record({Frame::Kind::kRemove, 0, 0, entry});
-    return static_cast<void>(sync_names());
+  if (file.removed) return record({Frame::Kind::kRemove, 0, 0, entry});
+  if (find(entry) == 0) {
+    create(entry, next_id_, {mode_of(file), link_target_of(file)});
+  } else if (S_ISREG(mode_of(file))) {
+    record({Frame::Kind::kTruncated, find(entry)});
+    static_cast<void>(sync(find(entry)));
   }
-  if (find(entry) == 0) create(entry, next_id_, {mode_of(file), ""});
-  const FileId id = find(entry);
-  if (file.contents) {
-    record({Frame::Kind::kTruncated, id});
-    record({Frame::Kind::kStored, id, 0, *file.contents});
-  }
-  static_cast<void>(sync(id));
+  if (S_ISREG(mode_of(file))) disk_.preload(name_of(entry), file.contents.value_or(""));
 }
 
-std::vector<ProgramDisk::Listed> ProgramDisk::list() {
-  std::vector<Listed> listed;
-  list_folder(kRootFolder, "", listed);
-  return listed;
-}
-
-void ProgramDisk::list_folder(FileId folder, const std::string& path, std::vector<Listed>& listed) {
+template <class Visit>
+void ProgramDisk::walk(FileId folder, const std::string& path, const Visit& visit) {
   const std::string prefix = entry_in(folder, "");
   for (auto named = names_.lower_bound(prefix);
        named != names_.end() && named->first.starts_with(prefix); ++named) {
     const FileId id = find(named->first);
-    const auto mode = static_cast<std::uint32_t>(id == 0 ? 0 : metadata_.at(id).mode);
+    if (id == 0) continue;
+    const auto mode = static_cast<std::uint32_t>(metadata_.at(id).mode);
     const std::string own_path = path + named->first.substr(prefix.size());
-    if (S_ISDIR(mode)) {
-      listed.push_back({{own_path, std::nullopt, mode & ALLPERMS}});
-      list_folder(id, own_path + "/", listed);
-    } else if (S_ISREG(mode)) {
-      const Inode& inode = *disk_.find(named->second);
-      std::string contents(inode.size() <= kMaxListedBytes ? inode.size() : 0, '\0');
-      inode.read(0, contents.data(), contents.size());
-      listed.push_back({{own_path, std::move(contents), mode & ALLPERMS}, inode.size()});
-    }
+    visit(own_path, mode, *disk_.find(named->second));
+    if (S_ISDIR(mode)) walk(id, own_path + "/", visit);
   }
+}
+
+std::vector<ProgramDisk::Listed> ProgramDisk::list() {
+  std::vector<Listed> listed;
+  walk(kRootFolder, "", [&](const std::string& path, std::uint32_t mode, const Inode& inode) {
+    if (S_ISDIR(mode)) listed.push_back({{path, std::nullopt, mode & ALLPERMS}});
+    if (!S_ISREG(mode)) return;
+    std::string contents(inode.size() <= kMaxListedBytes ? inode.size() : 0, '\0');
+    inode.read(0, contents.data(), contents.size());
+    listed.push_back({{path, std::move(contents), mode & ALLPERMS}, inode.size()});
+  });
+  return listed;
 }
 
 void ProgramDisk::restore(FileId folder, std::set<FileId>& restored, Frames& frames) {
@@ -269,8 +278,52 @@ void ProgramDisk::write_back() {
   static_cast<void>(sync(0));
 }
 
-bool ProgramDisk::too_dirty() const {
-  return disk_.unsynced() > kMaxDirtySectors;
+bool ProgramDisk::write_back_is_due(TrueTime now) {
+  if (disk_.unsynced() <= kMaxDirtySectors && now - last_write_back_ < kWriteBackInterval)
+    return false;
+  last_write_back_ = now;
+  return true;
+}
+
+// ---- A loss of power.
+
+std::map<std::string, ProgramDisk::Remembered> ProgramDisk::files_by_path() {
+  std::map<std::string, Remembered> files;
+  walk(kRootFolder, "", [&](const std::string& path, std::uint32_t mode, const Inode& inode) {
+    files[S_ISDIR(mode) ? path + "/" : path] = {inode.number(), inode.size()};
+  });
+  return files;
+}
+
+void ProgramDisk::remember_files() {
+  remembered_ = files_by_path();
+}
+
+std::string ProgramDisk::describe_losses() {
+  std::map<std::string, Remembered> left = files_by_path();
+  const auto& changed = disk_.last_crash().changed_bytes;
+  std::vector<std::string> losses;
+  for (const auto& [path, before] : std::exchange(remembered_, {})) {
+    const auto after = left.extract(path);
+    const auto bytes = [](std::uint64_t count) { return plural(count, "byte", "bytes"); };
+    if (after.empty()) {
+      losses.push_back(path.ends_with('/') ? path : formatted("{} ({})", path, bytes(before.size)));
+    } else if (after.mapped().inode != before.inode) {
+      losses.push_back("the replacement of " + path);
+    } else if (after.mapped().size < before.size) {
+      losses.push_back(
+          formatted("the last {} of {}", bytes(before.size - after.mapped().size), path));
+    } else if (const auto found = changed.find(before.inode);
+               found != changed.end() && found->second > 0) {
+      losses.push_back(formatted("{} within {}", bytes(found->second), path));
+    }
+  }
+  for (const auto& [path, file] : left) losses.push_back("the removal of " + path);
+  if (const std::size_t count = losses.size(); count > kMostLossesNamed) {
+    losses.resize(kMostLossesNamed);
+    losses.push_back(formatted("and {} more", count - kMostLossesNamed));
+  }
+  return join(losses, ", ");
 }
 
 Frames frames_of_files(const std::vector<Launch::File>& files) {
@@ -281,9 +334,10 @@ Frames frames_of_files(const std::vector<Launch::File>& files) {
     const auto [folder, name] = split_at(path, path.rfind('/'));
     if (!ids.contains(folder)) refuse_path(file.path);
     const std::uint64_t id = ids.try_emplace(path, kRootFolder + ids.size()).first->second;
-    frames.push_back(
-        {Frame::Kind::kCreate, id, mode_of(file), entry_in(ids.at(folder), name) + '\0'});
-    if (file.contents) frames.push_back({Frame::Kind::kStored, id, 0, *file.contents});
+    frames.push_back({Frame::Kind::kCreate, id, mode_of(file),
+                      entry_in(ids.at(folder), name) + '\0' + link_target_of(file)});
+    if (file.contents && !S_ISLNK(file.mode))
+      frames.push_back({Frame::Kind::kStored, id, 0, *file.contents});
   }
   return frames;
 }

@@ -24,7 +24,7 @@ class ProgramDisk {
 
   // ---- Event loop only: these take no time and meet no fault.
   // After SimDisk::boot(): adds the files, and gives the frames that restore the whole disk.
-  Frames mount(const std::vector<Launch::File>& files);
+  Frames mount(const std::vector<Launch::File>& files, TrueTime now);
   // A folder, or a regular file with its size. Only a small file has its contents.
   struct Listed {
     Launch::File file;
@@ -37,11 +37,15 @@ class ProgramDisk {
   // Makes everything durable, as the kernel does now and then by itself.
   void write_back();
 
+  // Before a loss of power; and after it, what it has taken, in words. Empty: nothing.
+  void remember_files();
+  std::string describe_losses();
+
   // Fiber only. Takes a frame that waits for kDiskDone, and gives 0 or an errno.
   int perform(const Frame& frame);
 
-  // Whether so much is not durable that the kernel would write it back at once.
-  bool too_dirty() const;
+  // Whether the kernel would write everything back now. It then waits for the next time.
+  bool write_back_is_due(TrueTime now);
   // Whether a program has filled it, without a fault.
   bool flooded() const { return flooded_; }
 
@@ -57,6 +61,11 @@ class ProgramDisk {
     std::set<std::string> names;
   };
 
+  struct Remembered {
+    std::uint64_t inode = 0;
+    std::uint64_t size = 0;
+  };
+
   const std::string& name_of(const std::string& entry);
   // 0: there is no such entry.
   FileId find(const std::string& entry);
@@ -67,7 +76,10 @@ class ProgramDisk {
   void forget_name(const std::string& entry);
   Result<> sync(FileId id);
   Result<> sync_names();
-  void list_folder(FileId folder, const std::string& path, std::vector<Listed>& listed);
+  // Calls `visit(path, mode, inode)` for all that a folder holds, folders before their contents.
+  template <class Visit>
+  void walk(FileId folder, const std::string& path, const Visit& visit);
+  std::map<std::string, Remembered> files_by_path();
   void restore(FileId folder, std::set<FileId>& restored, Frames& frames);
   void restore_contents(FileId id, Frames& frames);
 
@@ -80,6 +92,8 @@ class ProgramDisk {
   std::map<FileId, std::uint64_t> newly_named_;
   std::uint64_t name_changes_ = 0;
   FileId next_id_ = kRootFolder + 1;
+  std::map<std::string, Remembered> remembered_;  // by path
+  TrueTime last_write_back_;
   bool flooded_ = false;
 };
 

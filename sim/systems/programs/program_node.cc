@@ -9,8 +9,6 @@
 namespace synchrodb::sim {
 namespace {
 
-// Linux writes dirty pages back after this time.
-constexpr Duration kWriteBackInterval = seconds(30);
 constexpr std::size_t kMaxLineBytes = 16 << 10;
 // Of all machines of a run. A line counts with what keeping it costs.
 constexpr std::uint64_t kMaxOutputMebibytes = 64;
@@ -30,10 +28,10 @@ ProgramNode::ProgramNode(const ProgramMachine& machine, Programs& programs, std:
       sockets_(machine.sockets, machine.id, [this] { machine_.kernel.wake(scheduler_); }),
       supervisor_(std::make_unique<SupervisorProcess>(
           launch_, seed, static_cast<std::uint32_t>(machine.id.value), machine.life,
-          machine.disk.mount(launch_.files))),
+          machine.disk.mount(launch_.files, machine.kernel.now()))),
       scheduler_(machine.kernel.spawn(machine.owner, "program", [this] { schedule_turns(); })),
-      last_write_back_(machine.kernel.now()),
       running_commands_(launch_.commands.size()) {
+  launch_.files = {};
   programs.disks[machine.index] = &machine.disk;
   report("started");
 }
@@ -48,8 +46,18 @@ void ProgramNode::terminate() {
   machine_.kernel.wake(scheduler_);
 }
 
+void ProgramNode::write_back() {
+  record_files();
+  machine_.disk.write_back();
+}
+
+void ProgramNode::report_losses() {
+  report("power-lost", machine_.disk.describe_losses());
+}
+
 void ProgramNode::stop() {
   record_files();
+  machine_.disk.remember_files();
   flush_output();
   if (!ended_ || terminating_) report("stopped");
 }
@@ -94,11 +102,7 @@ void ProgramNode::take_turn() {
   kernel.feed(DigestKind::kWorld, machine_.index, turn.digest);
   for (Frame& frame : turn.frames) perform(std::move(frame));
   if (machine_.disk.flooded()) give_up("a program floods its disk");
-  if (machine_.disk.too_dirty() || kernel.now() - last_write_back_ >= kWriteBackInterval) {
-    record_files();
-    machine_.disk.write_back();
-    last_write_back_ = kernel.now();
-  }
+  if (machine_.disk.write_back_is_due(kernel.now())) write_back();
   turn_pending_ = false;
   kernel.wake(scheduler_);
 }

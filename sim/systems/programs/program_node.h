@@ -38,6 +38,10 @@ class ProgramNode {
 
   // SIGTERM for each command.
   void terminate();
+  // Makes all that the programs have written durable.
+  void write_back();
+  // The machine has lost its power, after stop().
+  void report_losses();
   // The machine is about to be killed or to lose power.
   void stop();
 
@@ -71,7 +75,6 @@ class ProgramNode {
   Frames inputs_;
   Instant busy_until_;
   Instant deadline_;
-  TrueTime last_write_back_;
   std::array<std::string, 2> unfinished_lines_;  // of standard output and error
   std::size_t running_commands_;
   bool terminating_ = false;

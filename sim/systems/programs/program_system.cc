@@ -42,6 +42,16 @@ class ProgramSoftware final : public Software {
     node_->terminate();
   }
   void before_crash() override { node_->stop(); }
+  void write_back() override {
+    if (node_ != nullptr) node_->write_back();
+  }
+  void on_event(const char* event) override {
+    if (std::string_view(event) == "power-lost") node_->report_losses();
+  }
+  void on_wiped() override {
+    programs_.disks.erase(machine_.index());
+    disk_.reset();
+  }
   // Programs rely on a journaling file system, so only the fault torn-write leaves holes.
   std::optional<CrashMode> draw_crash_mode() override {
     return noise_.chance(1, 2) ? CrashMode::kLoseAll : CrashMode::kKeepPrefix;
@@ -89,7 +99,8 @@ class ConnectingClient final : public ScriptClient {
 class ProgramSystem final : public ClusterSystem {
  public:
   ProgramSystem(World& world, const Plan& plan, const RunOptions& options, Programs& programs)
-      : ClusterSystem(world, plan, options, program_rules(), {.sockets_carry_all_traffic = true}),
+      : ClusterSystem(world, plan, options, program_rules(),
+                      {.spare_machines = programs.spares, .sockets_carry_all_traffic = true}),
         programs_(programs),
         nemesis_(context_, machines_, plan, client_endpoints()) {
     for (Machine& machine : machines_) software_.emplace_back(machine, programs);

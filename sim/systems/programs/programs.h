@@ -23,6 +23,7 @@ struct ProgramEvent {
   // output                a line of standard output or error
   // stopping              after SIGTERM
   // stopped               by a fault, or by the end of the run
+  // power-lost            after that: the files and bytes that it has taken, if any
   // exited                unasked; the machine starts again a second later
   // exited-on-disk-fault  the same, on a disk that a fault has made fail
   // refused               what a program cannot have here, as the data of kRefusedCall
@@ -41,6 +42,8 @@ class Programs {
   std::vector<ProgramEvent> take_events() { return std::exchange(events, {}); }
 
   Launcher launch;
+  // So many machines stand by besides the plan's nodes, until the caller starts them.
+  std::uint32_t spares = 0;
   // Called for each event but output.
   std::function<void()> on_event;
   std::vector<ProgramEvent> events;

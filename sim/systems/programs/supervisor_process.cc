@@ -31,6 +31,8 @@ Frames describe_machine(const Launch& launch, std::uint64_t seed, std::uint32_t 
       {Kind::kOutline, static_cast<std::uint64_t>(launch.outline.descriptor), launch.outline.limit},
       {Kind::kTrace, static_cast<std::uint64_t>(launch.trace.descriptor), launch.trace.limit, "",
        static_cast<std::uint64_t>(launch.trace_since.ns)}};
+  if (!launch.data_folder.empty()) frames.push_back({Kind::kDataFolder, 0, 0, launch.data_folder});
+  if (launch.opens_loopback) frames.push_back({Kind::kOpenLoopback});
   for (const std::string& path : launch.shared)
     frames.push_back({Kind::kShared, 0, launch.shared_by, path});
   for (const std::string& line : launch.hosts) frames.push_back({Kind::kHost, 0, 0, line});

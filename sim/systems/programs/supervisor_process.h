@@ -21,8 +21,8 @@ struct Launch {
   struct File {
     std::string path;                     // relative to kDiskPath; its folder comes before it
     std::optional<std::string> contents;  // nothing: a folder
-    std::uint32_t mode = 0;
-    bool removed = false;  // it is to be removed instead, with all that it holds
+    std::uint32_t mode = 0;               // with S_IFLNK, the contents are a link's target
+    bool removed = false;                 // it is to be removed instead, with all that it holds
   };
 
   // A file to which the supervisor appends (sim/systems/programs/supervisor/call_log.h). A limit of
@@ -46,6 +46,8 @@ struct Launch {
   Log outline = {};
   Log trace = {};
   Duration trace_since = {};
+  std::string data_folder = {};  // where programs also find kDataFolder, which `files` must hold
+  bool opens_loopback = false;   // other machines reach what listens only at 127.0.0.1
 };
 
 class SupervisorProcess {

@@ -41,6 +41,8 @@ std::string unsuitable(const FaultAction& action, const Vocabulary& declared) {
     case FaultKind::kAppKill:
     case FaultKind::kAppClock:
       return "it strikes an application, which a protocol does not have";
+    case FaultKind::kOperatorAction:
+      return "a protocol has no actions";
     default:
       return "";
   }

@@ -1,6 +1,7 @@
-// Applications in simulated worlds: the connections and the faults of synchrodb.apps.
+// The connections, disks and faults of the machines that synchrodb.machines hosts.
 #include <pybind11/stl.h>
 
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "bindings/python/core/bind.h"
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"
+#include "bindings/python/core/guests/disk_loan.h"
 #include "bindings/python/core/recording.h"
 #include "sim/run/application_host.h"
 #include "sim/run/run.h"
@@ -71,13 +73,14 @@ class PythonApplication final : public sim::Script {
 };
 
 Recording run_application(const sim::Plan& plan, const py::function& step, const py::object& launch,
-                          const py::object& stop_at, const py::object& trace,
+                          std::uint32_t spares, const py::object& stop_at, const py::object& trace,
                           const py::object& messages, const py::object& sample_every,
                           const py::object& log) {
   sim::Programs programs([&launch](std::uint32_t machine) {
     const py::gil_scoped_acquire held;
     return launch(machine).cast<sim::Launch>();
   });
+  programs.spares = spares;
   PythonApplication application(step, programs);
   sim::RunOptions options;
   if (!launch.is_none()) options.system = sim::program_system(programs);
@@ -101,15 +104,46 @@ py::list socket_changes(const HostLoan& loan) {
 
 py::list fault_changes(const HostLoan& loan) {
   py::list changes;
-  for (const ApplicationHost::FaultChange& change : loan.get().take_fault_changes()) {
-    changes.append(py::make_tuple(change.serial, change.action, change.begins));
+  for (const sim::Nemesis::Change& change : loan.get().take_fault_changes()) {
+    changes.append(py::make_tuple(change.serial, change.action, change.begins, change.machines));
   }
   return changes;
 }
 
+py::list accepted(const HostLoan& loan) {
+  py::list all;
+  for (const auto& [connection, client, port] : loan.get().take_accepted()) {
+    all.append(py::make_tuple(connection, client, port));
+  }
+  return all;
+}
+
+DiskLoan add_disk(const HostLoan& loan, std::uint32_t client) {
+  ApplicationHost& host = loan.get();
+  const auto disk = std::make_shared<sim::GuestDisk>(host.context(), host.endpoint_of(client),
+                                                     sim::Nemesis::nature_of_disks(host.plan()),
+                                                     [&host] { host.wake(); });
+  host.keep(disk);
+  return {disk};
+}
+
+void operate(const HostLoan& loan, std::uint32_t node, const std::string& name) {
+  constexpr std::array<std::string_view, 5> kNames{"kill-if-stopping", "kill", "terminate", "start",
+                                                   "wipe"};
+  const auto* const found = std::ranges::find(kNames, name);
+  if (found == kNames.end()) refuse_value("operation", name + " is unknown");
+  loan.get().operate(node, static_cast<ApplicationHost::Operation>(found - kNames.begin()));
+}
+
+void count_hit(const HostLoan& loan, const std::string& fault) {
+  const std::optional<sim::FaultKind> kind = sim::find_fault(fault);
+  if (!kind) refuse_value("fault", fault + " is unknown");
+  loan.get().count_hit(*kind);
+}
+
 py::list ready_nodes(const HostLoan& loan) {
   py::list ids;
-  for (const NodeId node : loan.get().controls().ready_nodes()) ids.append(node.value);
+  for (const NodeId node : loan.get().ready_nodes()) ids.append(node.value);
   return ids;
 }
 
@@ -156,81 +190,126 @@ std::uint64_t draw_from(HostLoan& loan) {
   return loan.random->next();
 }
 
-}  // namespace
+using HostClass = py::class_<HostLoan, std::shared_ptr<HostLoan>>;
 
-void bind_application(py::module_& module) {
-  py::class_<HostLoan, std::shared_ptr<HostLoan>>(
-      module, "ApplicationHost", "An application's side of a simulated world, during its run.")
-      .def(
-          "open",
-          [](const HostLoan& loan, std::uint32_t client, std::uint64_t node, std::uint16_t port) {
-            return loan.get().open(client, NodeId{node}, port);
+void bind_connections(HostClass& host) {
+  using Loan = const HostLoan&;
+  host.def(
+          "dial_node",
+          [](Loan loan, std::uint32_t client, std::uint64_t node, std::uint16_t port) {
+            return loan.get().dial(client, NodeId{node}, port);
           },
           py::arg("client"), py::arg("node"), py::arg("port"),
           "Begins to connect to the node with this id; the connection's number.")
       .def(
+          "dial_machine",
+          [](Loan loan, std::uint32_t client, std::uint32_t server, std::uint16_t port) {
+            return loan.get().dial(client, loan.get().endpoint_of(server), port);
+          },
+          py::arg("client"), py::arg("server"), py::arg("port"),
+          "The same for another of the plan's machines.")
+      .def(
+          "listen",
+          [](Loan loan, std::uint32_t client, std::uint16_t port, bool listens) {
+            listens ? loan.get().listen(client, port) : loan.get().unlisten(client, port);
+          },
+          py::arg("client"), py::arg("port"), py::arg("listens"), "Opens or closes a port.")
+      .def(
           "write",
-          [](const HostLoan& loan, std::uint64_t connection, const py::bytes& data) {
-            loan.get().write(connection, std::string_view(data));
+          [](Loan loan, std::uint64_t connection, const py::bytes& data) {
+            loan.get().socket_of(connection).send(std::string_view(data));
           },
           py::arg("connection"), py::arg("data"), "Sends bytes.")
       .def(
+          "end",
+          [](Loan loan, std::uint64_t connection) { loan.get().socket_of(connection).end(); },
+          py::arg("connection"), "Sends no more, and goes on receiving.")
+      .def(
           "close",
-          [](const HostLoan& loan, std::uint64_t connection) { loan.get().close(connection); },
-          py::arg("connection"), "Closes a connection.")
+          [](Loan loan, std::uint64_t connection, bool resets) {
+            if (resets) loan.get().socket_of(connection).reset();
+            loan.get().close(connection);
+          },
+          py::arg("connection"), py::arg("resets") = false, "Closes a connection.")
       .def(
           "set_keepalive",
-          [](const HostLoan& loan, std::uint64_t connection, std::uint32_t idle) {
-            loan.get().set_keepalive(connection, seconds(idle));
+          [](Loan loan, std::uint64_t connection, std::uint32_t idle) {
+            loan.get().socket_of(connection).set_keepalive(seconds(idle));
           },
           py::arg("connection"), py::arg("seconds"),
           "The connection probes a machine of programs so long after it has lost power; 0: never.")
+      .def(
+          "set_power",
+          [](Loan loan, std::uint32_t client, bool is_on) { loan.get().set_power(client, is_on); },
+          py::arg("client"), py::arg("is_on"), "Without power, a machine's connections are silent.")
+      .def("accepted", &accepted, "Since the last call: (connection, client, port).")
       .def("socket_changes", &socket_changes,
-           "Since the last call: (connection, state, bytes that have arrived).")
-      .def("fault_changes", &fault_changes,
-           "Since the last call: (serial, action with its victims, whether it begins).")
-      .def("ready_nodes", &ready_nodes, "The ids of the nodes that run and know a leader.")
+           "Since the last call: (connection, state, bytes that have arrived).");
+}
+
+void bind_nodes(HostClass& host) {
+  host.def("ready_nodes", &ready_nodes, "The ids of the nodes that run and know a leader.")
       .def("program_events", &program_events,
            "Since the last call: (nanoseconds, machine's index, kind, text).")
       .def("disk_files", &disk_files, py::arg("index"),
-           "What a machine's disk holds: (path, contents, mode, size). A folder's contents are "
-           "None, "
+           "What a node's disk holds: (path, contents, mode, size). A folder's contents are None, "
            "and those of a file above 1 MiB are empty.")
       .def("installed_files", &installed_files,
            "The size and time of each installed file that a program has opened, by path.")
       .def(
           "set_leader",
           [](const HostLoan& loan, std::optional<std::uint32_t> index) {
-            loan.get().controls().set_leader(index);
+            loan.get().set_leader(index);
           },
-          py::arg("index"), "Of programs: the machine that faults take for the leader.")
+          py::arg("index"), "Of programs: the node that faults take for the leader.")
+      .def("operate", &operate, py::arg("index"), py::arg("operation"),
+           "Does to a node what an operator does: kill-if-stopping, kill, terminate, start, wipe.");
+}
+
+void bind_faults(HostClass& host) {
+  host.def("fault_changes", &fault_changes,
+           "Since the last call: (serial, action with its victims among the nodes, whether it "
+           "begins, its victims among the plan's machines).")
+      .def("count_hit", &count_hit, py::arg("fault"),
+           "A fault that the caller has carried out has hit something.")
       .def(
-          "kill_if_stopping",
-          [](const HostLoan& loan, std::uint32_t index) {
-            loan.get().controls().kill_if_stopping(index);
-          },
-          py::arg("index"), "Of programs: ends those of a machine that still stop after SIGTERM.")
+          "strike",
+          [](const HostLoan& loan, const sim::FaultAction& action) { loan.get().strike(action); },
+          py::arg("action"), "Begins a fault that would be valid in the plan.")
       .def(
           "is_cut",
           [](const HostLoan& loan, std::uint64_t source, std::uint64_t target) {
-            return loan.get().controls().is_cut(NodeId{source}, NodeId{target});
+            return loan.get().is_cut(NodeId{source}, NodeId{target});
           },
           py::arg("source"), py::arg("target"),
           "Whether a partition cuts the link between two ids.")
-      .def("draw", &draw_from, "64 random bits of the run's noise.")
       .def(
-          "begin_faults", [](const HostLoan& loan) { loan.get().controls().begin_faults(); },
-          "Once: the times of the plan's faults count from now.")
+          "begin_faults", [](const HostLoan& loan) { loan.get().begin_faults(); },
+          "Once: syncs the nodes' disks, and the times of the plan's faults count from now.")
       .def(
-          "end_faults", [](const HostLoan& loan) { loan.get().controls().end_faults(); },
+          "end_faults", [](const HostLoan& loan) { loan.get().end_faults(); },
           "Ends every fault, and starts the nodes that are down.");
+}
+
+}  // namespace
+
+void bind_application(py::module_& module) {
+  HostClass host(module, "ApplicationHost",
+                 "The side of a simulated world that hosts the plan's machines, during its run. A "
+                 "`client` is a position among them.");
+  bind_connections(host);
+  bind_nodes(host);
+  bind_faults(host);
+  host.def("add_disk", &add_disk, py::arg("client"), "A disk for one of the plan's machines.")
+      .def("draw", &draw_from, "64 random bits of the run's noise.");
   module.def("run_application", &run_application, py::arg("plan"), py::arg("step"), py::kw_only(),
-             py::arg("programs") = py::none(), py::arg("stop_at") = py::none(),
-             py::arg("trace") = false, py::arg("messages") = false,
+             py::arg("programs") = py::none(), py::arg("spares") = 0,
+             py::arg("stop_at") = py::none(), py::arg("trace") = false, py::arg("messages") = false,
              py::arg("sample_every") = py::none(), py::arg("log") = false,
              "Runs a plan with an application. step(host, now) is called when a connection or a "
              "fault changes, and at the time that it last returned; None ends the run. "
-             "programs(index) gives the Launch of each start of a node, instead of the engine.");
+             "programs(index) gives the Launch of each start of a node, instead of the engine. "
+             "Further nodes are `spares`, which only `operate` starts.");
 }
 
 }  // namespace synchrodb::python

@@ -11,6 +11,7 @@
 #include "bindings/python/core/bind.h"
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"
+#include "bindings/python/core/guests/disk_loan.h"
 #include "sim/systems/programs/launch_files.h"
 #include "sim/systems/programs/program_rules.h"
 
@@ -73,9 +74,9 @@ py::list from_frames(const sim::Frames& frames) {
 Launch make_launch(std::string supervisor, std::vector<std::vector<std::string>> commands,
                    std::vector<std::string> environment, std::string directory,
                    std::vector<std::string> hosts, std::string nameserver,
-                   std::vector<std::string> shared, pid_t shared_by,
-                   const std::vector<PythonFile>& files, const py::object& cpu_limit,
-                   PythonLog outline, PythonLog trace, std::int64_t trace_since) {
+                   std::vector<std::string> shared, pid_t shared_by, std::vector<PythonFile> files,
+                   const py::object& cpu_limit, PythonLog outline, PythonLog trace,
+                   std::int64_t trace_since, std::string data_folder, bool opens_loopback) {
   if (commands.empty() || std::ranges::any_of(commands, &std::vector<std::string>::empty)) {
     refuse_value("commands", "a machine needs a command, and a command needs a word");
   }
@@ -91,16 +92,22 @@ Launch make_launch(std::string supervisor, std::vector<std::vector<std::string>>
                 to_duration(cpu_limit, "cpu_limit"),
                 {outline.first, outline.second},
                 {trace.first, trace.second},
-                Duration{trace_since}};
-  for (const auto& [path, contents, mode] : files)
-    launch.files.push_back({path, contents, mode.value_or(0), !mode});
+                Duration{trace_since},
+                std::move(data_folder),
+                opens_loopback};
+  for (auto& [path, contents, mode] : files)
+    launch.files.push_back({std::move(path), std::move(contents), mode.value_or(0), !mode});
   return launch;
 }
 
 class SteppedMachine {
  public:
-  SteppedMachine(const Launch& launch, std::uint64_t seed, std::uint16_t number) {
-    supervisor_.emplace(launch, seed, number, seed, sim::frames_of_files(launch.files));
+  SteppedMachine(const Launch& launch, std::uint64_t seed, std::uint16_t number,
+                 const std::optional<DiskLoan>& loan)
+      : disk_(loan.value_or(DiskLoan{}).disk) {
+    const auto disk = disk_.lock();
+    supervisor_.emplace(launch, seed, number, seed,
+                        disk ? disk->boot(launch.files) : sim::frames_of_files(launch.files));
   }
 
   py::tuple run(std::int64_t now, std::int64_t wall, const std::vector<PythonFrame>& inputs) {
@@ -109,7 +116,10 @@ class SteppedMachine {
     sim::SupervisorProcess::Turn turn;
     {
       const py::gil_scoped_release released;
-      turn = supervisor_->run(Instant{now}, WallTime{wall}, Duration{now}, std::move(frames));
+      const auto disk = disk_.lock();
+      turn = disk
+                 ? disk->run(*supervisor_, Instant{now}, WallTime{wall}, std::move(frames))
+                 : supervisor_->run(Instant{now}, WallTime{wall}, Duration{now}, std::move(frames));
     }
     digest_ = turn.digest;
     return py::make_tuple(from_frames(turn.frames), turn.now.ns,
@@ -126,15 +136,28 @@ class SteppedMachine {
       const py::object contents =
           S_ISDIR(frame.number) ? py::object(py::none()) : py::bytes(frame.data.substr(end + 1));
       files[decode(py::bytes(frame.data.substr(0, end)))] =
-          py::make_tuple(contents, frame.number & ALLPERMS);
+          py::make_tuple(contents, S_ISLNK(frame.number) ? frame.number : frame.number & ALLPERMS);
     }
     return files;
   }
-  void close() { supervisor_.reset(); }
+  bool has_input() const {
+    const auto disk = disk_.lock();
+    return disk && disk->has_answers();
+  }
+  void write_back() {
+    if (const auto disk = disk_.lock(); disk && supervisor_) disk->write_back(*supervisor_);
+  }
+  py::bytes close(bool loses_power) {
+    const auto disk = disk_.lock();
+    const std::string losses = disk && supervisor_ ? disk->stop(*supervisor_, loses_power) : "";
+    supervisor_.reset();
+    return losses;
+  }
   std::uint64_t digest() const { return digest_; }
 
  private:
   std::optional<sim::SupervisorProcess> supervisor_;
+  std::weak_ptr<sim::GuestDisk> disk_;
   std::uint64_t digest_ = 0;
 };
 
@@ -146,18 +169,24 @@ void bind_programs(py::module_& module) {
            py::arg("environment"), py::arg("directory"), py::arg("hosts"), py::arg("nameserver"),
            py::arg("shared"), py::arg("shared_by"), py::arg("files"), py::arg("cpu_limit"),
            py::arg("outline") = PythonLog(), py::arg("trace") = PythonLog(),
-           py::arg("trace_since") = 0);
+           py::arg("trace_since") = 0, py::arg("data_folder") = "",
+           py::arg("opens_loopback") = false);
+  const py::class_<DiskLoan> disk(module, "Disk", "A simulated disk, for the lives of a Machine.");
   py::class_<SteppedMachine>(module, "Machine",
-                             "Programs in virtual time, outside any world. Its disk has no faults.")
-      .def(py::init<const Launch&, std::uint64_t, std::uint16_t>(), py::arg("launch"),
-           py::arg("seed"), py::arg("number"))
+                             "Programs in virtual time, which the caller steps. Without a `disk` "
+                             "of a run, its files end with it.")
+      .def(py::init<const Launch&, std::uint64_t, std::uint16_t, const std::optional<DiskLoan>&>(),
+           py::arg("launch"), py::arg("seed"), py::arg("number"), py::arg("disk") = py::none())
       .def("run", &SteppedMachine::run, py::arg("now"), py::arg("wall"), py::arg("inputs"),
            "Runs until all threads wait, or for a short slice. Gives (outputs, now, deadline). "
            "Inputs and outputs are (kind, id, number, data), as in sim/systems/programs/frames.h.")
       .def_property_readonly("digest", &SteppedMachine::digest,
                              "Covers which thread has made which system call, and when.")
       .def("files", &SteppedMachine::files, "What is on its disk, as a Launch takes it.")
-      .def("close", &SteppedMachine::close, "Kills the programs.");
+      .def("has_input", &SteppedMachine::has_input, "Whether its disk has answered a request.")
+      .def("write_back", &SteppedMachine::write_back, "Makes all that is on its disk durable.")
+      .def("close", &SteppedMachine::close, py::arg("loses_power") = false,
+           "Kills the programs. Returns what a loss of power has taken from its disk, in words.");
   module.def("suits_programs", &sim::suits_programs, py::arg("action"),
              "Whether a fault can strike unmodified programs.");
 }

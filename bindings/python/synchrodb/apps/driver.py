@@ -1,27 +1,27 @@
-"""Plays an application in a simulated world: its phases, its processes and their faults.
-
-The world runs in the tester's process. Each process of the application is a real one that runs only
-when it is sent a step, one at a time, so the order of everything comes from the plan.
-"""
+"""Plays an application in a simulated world: its phases, and what the ends of its processes mean."""
 
 from __future__ import annotations
 
 import signal
-from collections.abc import Callable, Iterator
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from .. import _core
+from ..display.text import whole_log
 from ..guests import endings
 from ..guests.last_words import uncaught_in
-from ..guests.programs import is_command, name_of
+from ..guests.programs import is_command
+from ..hosting.arranging import PlayAgain, amended
+from ..hosting.machines import SECOND, HostedMachines
+from ..hosting.processes import DataFolder, Process
+from ..hosting.watchers import Watchers
 from ..nemesis.descriptions import describe_fault, parameter
+from ..traffic.event import Event
 from ..verdict import Finding, unknown
 from . import failures
 from .app import App
-from .network import Network
-from .processes import Life, Process
-from .servers import SECOND, Servers
-from .transcript import Event
+from .servers import Servers
 
 #: The servers may take this long to start or to recover, or the time limit if that is longer.
 _MAX_RECOVERY = 40 * SECOND
@@ -30,85 +30,93 @@ _MAX_RECOVERY = 40 * SECOND
 _DRAIN, _STOP_TIMEOUT = 5 * SECOND, 10 * SECOND
 #: A server such as PostgreSQL listens a little before it serves.
 _WARM_UP = SECOND
+#: If the setup has waited so long for an address that nothing serves, the services start early.
+_SETUP_PATIENCE = SECOND // 100
+#: A machine that exits so often after a fault has restarted it does not recover.
+_MAX_EXITS = 3
 NOTHING_TESTED = unknown(
     "nothing was tested: the program had no command answered",
-    "Does it only define a function that nothing calls, or talk to another server?")
-
-
-def process_names(app: App) -> list[str]:
-    """A name for each of the processes and services: numbered from 0 where several run the same."""
-    names = [name_of(entry) for entry in (*app.processes, *app.services)]
-    return [name if names.count(name) == 1 else f"{name}-{position}"
-            for position, name in enumerate(names)]
+    "Does it only define a function that nothing calls?")
 
 
 class Driver:
     """One run. The world calls `step`; then `finding` and `events` tell what came of it.
 
-    `start` starts a process, given its seed and its number in the run. `long_drain`: services get
-    the whole time limit to finish their work after the faults.
+    `data`: the disks of machines, by their positions. `long_drain`: services get the whole time
+    limit to finish their work after the faults.
     """
 
-    def __init__(self, app: App, plan: _core.Plan, servers: Servers,
-                 start: Callable[[Process, int, int], Life], long_drain: bool = False) -> None:
+    def __init__(self, app: App, machines: HostedMachines, servers: Servers, watchers: Watchers,
+                 data: Mapping[int, DataFolder | None], long_drain: bool = False) -> None:
         self.finding: Finding | None = None
-        self.events = servers.events
-        #: The process that did what its host cannot repeat, and its ending.
-        self.refused: tuple[Process, dict[str, Any]] | None = None
-        #: The real files that a process was kept from changing, each with the line that tried.
-        self.denied: dict[str, str] = {}
+        self.events = machines.events
         #: The name of the process whose end is the finding, and its ending.
         self.failure: tuple[str, dict[str, Any]] = "", {}
         self.has_checked = False
+        #: By the position of a machine, the ports at which others have reached it.
+        self.reached: dict[int, set[int]] = {}
+        #: For how many nanoseconds the processes have run.
+        self.duration = 0
+        self._plan = plan = machines.plan
         self.tolerance = failures.Tolerance(plan.tolerated)
-        self._app, self._plan, self._servers, self._start = app, plan, servers, start
+        self._app, self._machines, self._servers, self._watchers = app, machines, servers, watchers
+        self._network = machines.network
         self._limit = round(plan.time * SECOND)
         self._drain = self._limit if long_drain else min(_DRAIN, self._limit)
-        self._network = Network(servers)
-        self._inbox = failures.SimulatedInbox()
-        self._phase = "setup"
-        self._host: Any = None
-        self._now = 0
+        self._phase = "start"
         self._script = self._phases()
-        self._workers = [
-            Process(name, entry, position % plan.workload.clients, position >= len(app.processes))
-            for position, (name, entry)
-            in enumerate(zip(process_names(app), (*app.processes, *app.services), strict=True))]
-        self._processes: list[Process] = []  # all that have been started
-        self._started = 0
-        self._has_struck = self._cluster_struck = False
+        self._by_name = {
+            member.name: machines.add(Process(member.name, member.role, index, member.entry, app,
+                                              self)) for index, member in enumerate(app.members)}
+        for process in self._by_name.values():
+            process.data = data.get(process.index)
+        self._workers = self._with_role("process", "service")
+        #: Of each machine that a fault has restarted, how often it has exited since.
+        self._exits: Counter[Process] = Counter()
+        self._has_struck = self._cluster_struck = self._is_examining = False
+        machines.on_dial = self._on_dial
 
     def step(self, host: _core.ApplicationHost, now: int) -> int | None:
         """Runs all that can run now. Returns when to be called again; None: the run is over."""
-        self._host, self._now = host, now
-        sockets, faults = host.socket_changes(), host.fault_changes()
-        of_servers = self._servers.step(host, now, sockets, faults)
+        machines, faults = self._machines, host.fault_changes()
+        machines.take_news(host, now)
+        self._servers.step(host, now, faults)
         self.finding = self._servers.finding
-        self._network.step(host, now, sockets)
-        for serial, action, begins in faults:
-            self._fault(serial, action, begins)
-        self._run_processes()
+        for change in faults:
+            self._fault(*change)
+        if self.finding is None:
+            machines.run()
+        if self._network.foreign and not (self._app.services or self._app.machines):
+            raise _core.Unsupported(self.unserved())  # nobody is going to listen there
+        if not self._is_examining:
+            self.finding = self.finding or self._watchers.violation
+            if self._exits and self.finding is not None and self.finding.violated:
+                self._script, self.finding = self._examine_machines(self.finding), None
         wanted = next(self._script, None) if self.finding is None else None
-        if wanted is None or self.finding is not None:
-            return None
-        for turn in (of_servers, *(each.next_turn(now) for each in self._processes)):
-            if turn is not None and turn < wanted:
-                wanted = turn
-        return max(now, wanted)
-
-    def close(self) -> None:
-        """Ends the processes that still run."""
-        for process in self._processes:
-            if process.life is not None:
-                process.life.end()
+        return None if wanted is None or self.finding is not None else machines.next_turn(wanted)
 
     def unserved(self) -> str:
         """The first address that was dialled but is neither Redis nor a process's; or empty."""
-        for address, (lane, site) in self._network.unserved.items():
+        for address, (process, thread, site) in self._network.unserved.items():
             return (f"{self._network.unserved_in_words(address)} is not available in the "
                     "simulator, where a program reaches only Redis and the App's other processes"
-                    f"\n  {lane} at {endings.Sources(self._app).cited(site)}")
+                    f"\n  {process.lane(thread)} at {endings.Sources(self._app).cited(site)}")
         return ""
+
+    def logs(self) -> dict[str, str]:
+        """What each of the application's `machines` has printed."""
+        return {each.name: self._log_of(each) for each in self._with_role("machine")}
+
+    def _log_of(self, process: Process) -> str:
+        return "".join(f"{event.text}\n" for event in self.events
+                       if (event.kind, event.process) == ("output", process.name))
+
+    def _with_role(self, *roles: str) -> list[Process]:
+        return [each for each in self._by_name.values() if each.role in roles]
+
+    @property
+    def _now(self) -> int:
+        return self._machines.now
 
     # ---- Phases. Each yields the time at which it wants to go on at the latest.
 
@@ -117,23 +125,29 @@ class Driver:
         yield from self._await_servers(self._servers.start())
         yield from self._start_machines()
         if app.setup is not None:
-            yield from self._run([Process("setup", app.setup, 0)])
-        of_setup = len(self.events)
+            yield from self._run_alone("setup")
+        of_setup, exchanges, began = len(self.events), self._network.exchanges, self._now
         self._phase = "processes"
-        self._host.begin_faults()
-        faults_end = self._now + _last_fault_end(self._plan)
+        self._machines.begin_faults()
+        self._watchers.begin()
         yield from self._sleep(1)  # faults at time 0 come first
         yield from self._run(self._workers)
+        self.duration = self._now - began
         if app.services:
-            yield from self._sleep(faults_end - self._now)
+            yield from self._sleep(began + _last_fault_end(self._watchers.plan) - self._now)
         if app.services or app.check is not None:
             yield from self._heal()
-        yield from self._stop_services()
+        services = self._with_role("service")
+        yield from self._wait(lambda: all(each.done for each in services), self._drain)
+        yield from self._stop([each for each in services
+                               if not self._plan.machines[each.index].serves_check])
         if app.check is not None:
-            self.has_checked, self._phase = True, "check"
-            yield from self._run([Process("check", app.check, 0)])
-        answered = any(event.reply is not None and not event.is_handshake
-                       for event in self.events[of_setup:])
+            self.has_checked = True
+            yield from self._run_alone("check")
+            self._phase = "processes"
+            yield from self._stop(services)
+        answered = self._network.exchanges > exchanges or any(
+            event.reply is not None and not event.is_handshake for event in self.events[of_setup:])
         self.finding = Finding("ok") if answered else NOTHING_TESTED
 
     def _wait(self, is_over: Callable[[], bool], nanoseconds: int) -> Iterator[int]:
@@ -156,18 +170,43 @@ class Driver:
             yield wanted
 
     def _start_machines(self) -> Iterator[int]:
-        for entry in self._app.machines:
-            machine = Process(name_of(entry), entry, 0, is_service=True)
-            self._processes.append(machine)
-            yield from self._wait(lambda: self._network.listens(machine) or machine.done,
-                                  self._limit)
-            if not self._network.listens(machine):
-                yield from self._give_up(unknown(f"{machine.name} did not listen at any port"))
+        for machine in self._with_role("machine"):
+            self._machines.start(machine)
+            yield from self._await_ports(machine, self._limit, "did not listen")
         yield from self._sleep(_WARM_UP * bool(self._app.machines))
+
+    def _await_ports(self, machine: Process, limit: int, failure: str) -> Iterator[int]:
+        wanted = {*self._plan.machines[machine.index].ports}
+
+        def listens() -> bool:
+            ports = self._network.directory.ports_of(machine)
+            return bool(ports) and wanted <= ports
+
+        yield from self._wait(listens, limit)
+        if not listens():
+            where = ", ".join(map(str, sorted(wanted - self._network.directory.ports_of(machine))))
+            yield from self._give_up(unknown(
+                f"{machine.name} {failure} at {f'port {where}' if where else 'any port'}",
+                whole_log(self._log_of(machine))))
+
+    def _run_alone(self, phase: str) -> Iterator[int]:
+        self._phase, process = phase, self._by_name[phase]
+        # No fault strikes meanwhile, so it needs no place of its own on the network.
+        process.client = 0
+        for wanted in self._run([process]):
+            since = self._network.waiting_since(process) if phase == "setup" else None
+            if since is not None and self._now >= since + _SETUP_PATIENCE:
+                for service in self._with_role("service"):
+                    self._machines.start(service)
+            elif since is not None:
+                wanted = min(wanted, since + _SETUP_PATIENCE)
+            yield wanted
 
     def _run(self, processes: list[Process]) -> Iterator[int]:
         """Starts processes, and waits for those that are no services."""
-        self._processes += processes
+        for process in processes:
+            if not process.done:
+                self._machines.start(process)
         awaited = [each for each in processes if not each.is_service]
 
         def have_ended() -> bool:
@@ -179,35 +218,56 @@ class Driver:
             yield from self._wait(have_ended, self._limit)
         if living := [each for each in awaited if not each.done]:
             if finding := self.tolerance.weigh(self._out_of_time(living), self._phase):
-                yield from self._give_up(finding)
+                yield from self._give_up(finding) if not (
+                    self._exits and finding.violated) else self._examine_machines(finding)
             for process in living:
-                process.done = True
-                self._stop(process, "its process was killed; it may have run")
+                self._machines.stop(process)
 
     def _heal(self) -> Iterator[int]:
-        self._host.end_faults()
+        self._watchers.end_faults()
+        self._machines.host.end_faults()
         yield from self._sleep(1)
         if self._cluster_struck:
             yield from self._await_servers(self._servers.settle())
+        yield from self._await_recovery()
+        actions = [self._by_name[name] for name in self._app.action_names]
+        yield from self._wait(lambda: all(each.life is None for each in actions), self._limit)
 
-    def _stop_services(self) -> Iterator[int]:
-        services = [each for each in self._workers if each.is_service]
+    def _await_recovery(self) -> Iterator[int]:
+        """A machine has recovered if it has listened at its ports for a while."""
+        limit = max(self._limit, _MAX_RECOVERY)
+        lives: list[int] = []
+        while lives != (lives := [each.lives + each.is_stopping for each in self._exits]):
+            for machine in list(self._exits):
+                yield from self._wait(lambda: not machine.is_stopping, limit)  # noqa: B023
+                yield from self._await_ports(machine, limit, "did not recover: it does not listen")
+            yield from self._sleep(_WARM_UP)
 
-        def have_ended() -> bool:
-            return all(each.done for each in services)
+    def _examine_machines(self, violation: Finding) -> Iterator[int]:
+        """An application is not to blame if a machine that it needs never comes back."""
+        self._is_examining, self._machines.is_over = True, False
+        for process in self._with_role("process", "service", "operator"):
+            self._machines.stop(process, "its process ended before the reply came")
+        told = len(self.events)
+        self._watchers.end_faults()
+        self._machines.host.end_faults()
+        yield from self._sleep(1)
+        yield from self._await_recovery()
+        del self.events[told:]
+        yield from self._give_up(violation)
 
-        yield from self._wait(have_ended, self._drain)
+    def _stop(self, services: list[Process]) -> Iterator[int]:
         for service in services:
             if service.life is None:
                 service.done = True
             else:
-                service.is_stopping = True
-                service.news.append((int(signal.SIGTERM), "signal", b""))
-                self.events.append(Event("notice", self._now, "is sent SIGTERM", service.name))
-        yield from self._wait(have_ended, max(_STOP_TIMEOUT, self._limit))
+                service.down_for = None
+                self._machines.terminate(service)
+                self._machines.note("is sent SIGTERM", service.name)
+        yield from self._wait(lambda: all(each.done for each in services),
+                              max(_STOP_TIMEOUT, self._limit))
         for service in services:
-            service.done = True
-            self._stop(service, "its process was killed; it may have run")
+            self._machines.stop(service)
 
     def _out_of_time(self, living: list[Process]) -> Finding:
         stuck = [each for each in living if each.life is not None and each.deadline is None
@@ -225,107 +285,96 @@ class Driver:
             return failures.stall(self._plan.time, waiting, self._phase)
         return failures.out_of_time(self._plan.time, waiting)
 
-    # ---- Processes.
+    # ---- The `Watcher` of its processes.
 
-    def _run_processes(self) -> None:
-        for process in self._processes:
-            turn = process.next_turn(self._now)
-            if turn is not None and turn <= self._now and self.finding is None:
-                self._advance(process)
+    def on_failure(self, process: Process, failure: dict[str, Any]) -> bool:
+        """Judges the end of one of a process's threads, tasks or children."""
+        self._judge(process, failure)
+        return self.finding is None
 
-    def _advance(self, process: Process) -> None:
-        if process.life is None:
-            self._started += 1
-            process.has_failed = False
-            process.life = self._start(process, self._host.draw(), self._started)
-        news, process.news = process.news, []
-        for each in news:
-            self._network.delivered(process, *each)
-        actions, process.deadline, ending = process.life.step(
-            self._now, sum(process.clock_offsets.values()), news)
-        for kind, *facts in self._inbox.filter(process, actions):
-            if kind == "failure":
-                self._judge(process, facts[0])
-                if self.finding is not None:
-                    self._stop(process, "its process ended before the reply came")
-                    return
-            elif kind == "print":
-                self.events.append(Event("output", self._now, facts[0], process.name, *facts[1:]))
-            elif kind == "denied":
-                self.denied.setdefault(facts[0], endings.Sources(self._app).cited(facts[1]))
+    def on_ending(self, process: Process, ending: dict[str, Any] | None) -> None:
+        """Judges the end of a process, and decides whether it starts again."""
+        if process.role == "machine":
+            self._on_machine_ending(process, ending)
+        elif ending is not None:
+            if not (process.has_failed and failures.follows_from_failure(ending)):
+                self._judge(process, ending)
+            if process.has_failed and process.is_service and not process.is_stopping:
+                process.deadline = self._now + failures.RESTART_DELAY * SECOND
             else:
-                getattr(self._network, kind)(process, *facts)
-        if self._network.foreign and not self._app.services:  # nobody is going to listen there
-            raise _core.Unsupported(self.unserved())
-        if ending is not None:
-            self._on_ending(process, ending)
+                process.done = True
+        self._machines.is_over = self.finding is not None
 
-    def _on_ending(self, process: Process, ending: dict[str, Any]) -> None:
-        self._stop(process, "its process ended before the reply came")
-        if ending["kind"] == "refused":
-            self.refused, self.finding = (process, ending), unknown(ending["what"])
-        elif not (process.has_failed and failures.follows_from_failure(ending)):
-            self._judge(process, ending)
-        if process.has_failed and process.is_service and not process.is_stopping:
-            process.deadline = self._now + failures.RESTART_DELAY * SECOND
-        else:
-            process.done = True
+    def _on_machine_ending(self, machine: Process, ending: dict[str, Any] | None) -> None:
+        if ending is None:
+            self._exits[machine] = 0
+            return
+        if machine in self._exits and self._exits[machine] + 1 < _MAX_EXITS:
+            self._exits[machine] += 1  # a service manager would try again too
+            machine.deadline = self._now + failures.RESTART_DELAY * SECOND
+            return
+        how = endings.finding_of(self._app, machine.name, {**ending, "last_words": []})
+        self._blame_machine(machine, how.detail.partition("\nIn ")[0] if how else
+                            "it has ended; a server must stay in the foreground")
+
+    def _blame_machine(self, machine: Process, how: str) -> None:
+        cause = (f"{machine.name} did not recover from a fault" if machine in self._exits else
+                 f"{machine.name} did not start" if self._phase == "start" else
+                 f"the machine of {machine.name} failed")
+        self.finding = unknown(cause, "\n".join(filter(None, [
+            how, whole_log(self._log_of(machine)), self._machines.hosts.refusals.in_full()])))
 
     def _judge(self, process: Process, ending: dict[str, Any]) -> None:
-        """Of a process, or of one of its threads, tasks or children."""
         if process.is_stopping and _is_shutdown(process, ending):
             return
         if (finding := endings.finding_of(self._app, process.name, ending)) is None:
             return
-        if process.entry in self._app.machines:
-            finding = unknown(f"the machine of {process.name} failed", finding.detail)
+        if process.role == "machine":
+            # A server's thread may die of a broken connection, while the server goes on.
+            if finding.violated != "app-connection-error" or ending.get("is_fatal"):
+                self._blame_machine(process, finding.detail)
+            return
+        if process.name in self._app.action_names and finding.violated == "app-connection-error":
+            self._machines.note(f"fails: {finding.cause}", process.name)
+            process.has_failed = True
+            return
         self.finding = self.tolerance.weigh(finding, self._phase)
         if self.finding is None:
             process.has_failed |= ending.get("is_fatal", True)
-            self.events.append(Event("notice", self._now, f"fails, which is tolerated: "
-                                                          f"{finding.cause}", process.name))
+            self._machines.note(f"fails, which is tolerated: {finding.cause}", process.name)
         else:
             self.failure = process.name, ending
 
-    def _stop(self, process: Process, why: str) -> None:
-        if process.life is not None:
-            process.life.end()
-        self._network.close_all(process, why)
-        process.life, process.news = None, []
+    def _on_dial(self, process: Process, server: Process, port: int) -> None:
+        self.reached.setdefault(server.index, set()).add(port)
+        was_stopped = server.role == "service" and server.is_stopping
+        if was_stopped and self._phase == "check" and process.name == "check":
+            raise PlayAgain(amended(self._plan, [server.index], serves_check=True))
 
     # ---- Faults.
 
-    def _fault(self, serial: int, action: _core.FaultAction, begins: bool) -> None:
+    def _fault(self, serial: int, action: _core.FaultAction, begins: bool,
+               victims: list[int]) -> None:
         self._has_struck = True
-        if not action.fault.startswith("app-"):
-            self._cluster_struck |= not action.fault.startswith("connection-")
-            if begins:
-                self.events.append(Event("fault", self._now, describe_fault(action, plain=True),
-                                         planned=(action.fault, action.at)))
+        if self._machines.strike(serial, action, begins, victims):
             return
-        process = self._workers[parameter(action, "process")]
-        if not process.done:
-            self._strike(process, serial, action, begins)
+        if action.action in self._app.action_names:
+            self._act(self._by_name[action.action], action, begins)
+            return
+        is_aimed = not action.nodes and len(victims) == 1
+        self._cluster_struck |= not (action.fault.startswith("connection-") or is_aimed)
+        if begins and (action.nodes or action.fault != "power-outage"):
+            name = self._plan.machines[victims[0]].name if is_aimed else ""
+            self.events.append(Event("fault", self._now,
+                                     describe_fault(action, plain=True, process=name),
+                                     planned=(action.fault, action.at)))
 
-    def _strike(self, process: Process, serial: int, action: _core.FaultAction,
-                begins: bool) -> None:
-        words = describe_fault(action, plain=True, process=process.name)
-        if not begins:
-            process.clock_offsets.pop(serial, None)
-            if serial not in process.pauses:
-                return
-            process.pauses.remove(serial)
-            words = f"the pause of {process.name} ends"
-        elif action.fault == "app-pause":
-            process.pauses.add(serial)
-        elif action.fault == "app-clock":
-            process.clock_offsets[serial] = parameter(action, "offset-ms") * 10**6
-        else:
-            self._stop(process, "its process was killed; it may have run")
-            process.deadline = self._now + parameter(action, "down-ms") * 10**6
-            words += f", and starts again after {parameter(action, 'down-ms') / 1e3:g} s"
-        self.events.append(Event("fault", self._now, words, process.name,
-                                 planned=(action.fault, action.at)))
+    def _act(self, process: Process, action: _core.FaultAction, begins: bool) -> None:
+        if begins and process.life is None:
+            self._machines.start(process)
+            self._machines.host.count_hit(action.fault)
+            self.events.append(Event("fault", self._now, f"the operator runs {process.name}",
+                                     planned=(action.fault, action.at)))
 
 
 def _is_shutdown(service: Process, ending: dict[str, Any]) -> bool:
@@ -342,8 +391,12 @@ def _is_shutdown(service: Process, ending: dict[str, Any]) -> bool:
 
 def _last_fault_end(plan: _core.Plan) -> int:
     """Nanoseconds from the beginning of the faults until the last one is over."""
+    hosted = {word for each in plan.machines for word in (each.name, each.role)}
+
     def end(action: _core.FaultAction) -> float:
-        down = parameter(action, "down-ms") / 1e3 if action.fault == "app-kill" else 0
+        ends_process = action.fault == "app-kill" or action.fault in ("crash", "restart") and (
+            action.target in hosted or not plan.nodes)
+        down = parameter(action, "down-ms") / 1e3 if ends_process else 0
         return float(action.at + action.lasting + down + 0.001)
 
     return round(min(max(map(end, plan.faults), default=0), plan.faulty_time) * SECOND)

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import ast
 from collections.abc import Container
 from dataclasses import replace
 from typing import Any
 
-from ..guests.python.native.watch import MARK, SIMULATED_INBOX
 from ..verdict import Finding, unknown
 from .app import App
-from .processes import Process
 
 #: A service that has died of a tolerated failure starts again after so many seconds.
 RESTART_DELAY = 1
@@ -75,39 +72,3 @@ def without_stalls(findings: list[Finding], limit: float) -> list[Finding]:
     """The findings of a program that is not known to end without faults either."""
     return [out_of_time(limit, each.detail.partition("\n")[2])
             if each.cause in _STALLS.values() else each for each in findings]
-
-
-def report_in(received: bytes) -> dict[str, Any] | None:
-    r"""The failure that a connection to an inbox has carried; None: not yet, or something else.
-
-    >>> report_in(MARK + b"{'kind': 'exception'}\n"), report_in(MARK + b"{'ki")
-    ({'kind': 'exception'}, None)
-    """
-    if not (received.startswith(MARK) and received.endswith(b"\n")):
-        return None
-    return dict(ast.literal_eval(received.removeprefix(MARK).decode()))
-
-
-class SimulatedInbox:
-    """Takes the connections on which processes under the supervisor report their failures."""
-
-    def __init__(self) -> None:
-        self._received: dict[tuple[Process, int], bytes] = {}
-
-    def filter(self, process: Process, actions: list[Any]) -> list[Any]:
-        """A process's actions, with a `"failure"` in the place of those of each report."""
-        others = []
-        for action in actions:
-            kind, key = action[0], (process, action[1])
-            if kind == "open" and action[2:4] == SIMULATED_INBOX:
-                self._received[key] = b""
-                process.news.append((action[1], "open", b""))
-            elif kind == "write" and key in self._received:
-                self._received[key] += action[2]
-                if (failure := report_in(self._received[key])) is not None:
-                    others.append(("failure", failure))
-            else:
-                if kind in ("open", "close"):  # a new life uses the same numbers
-                    self._received.pop(key, None)
-                others.append(action)
-        return others

@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 import re
 
-from .transcript import EPOCH_NS, Event
+from ..traffic.event import EPOCH_NS, Event
 
 _WITHOUT_KEY = set("acl auth client cluster command config dbsize discard echo exec flushall "
                    "flushdb function hello info keys multi ping psubscribe publish pubsub "
@@ -36,7 +36,7 @@ def keys_of(command: Event) -> tuple[str, ...]:
     ('lock',)
     """
     words = command.words
-    name = words[0].lower() if command.kind == "command" else "ping"
+    name = words[0].lower() if (command.kind, command.protocol) == ("command", "redis") else "ping"
     if name in _SCRIPTS:
         return words[3:3 + int(words[2])] if words[2:] and words[2].isdigit() else ()
     if name in ("xread", "xreadgroup"):

@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from .. import _core
 from ..display.passwords import Passwords
+from ..hosting.addresses import LOCAL, Address, OneServer, node_named
+from ..hosting.arranging import PlayAgain
+from ..hosting.machines import SECOND, FaultChange, HostedMachines
+from ..hosting.views import MachineView
+from ..traffic.event import Event
 from ..verdict import Finding
-from .addresses import LOCAL, Address, OneServer, node_named
-from .transcript import Event
 
-SECOND = 10**9
 POLL_INTERVAL = SECOND // 20
-URL = f"redis://{LOCAL[0]}:{LOCAL[1]}"
 _STORE_PORTS = (7379, 7380)
 #: After faults of the cluster, nodes may name a leader that is gone for so many election timeouts.
 _TIMEOUTS_TO_SETTLE = 4
@@ -28,10 +29,13 @@ class ServerRecord(NamedTuple):
 
 
 class Servers:
-    """The servers of one run. `start` and `settle` yield when to go on at the latest."""
+    """The nodes of one run, as `hosting.network.Nodes`. `start` and `settle` yield when to go on at
+    the latest."""
 
-    #: Whether they are real programs under the supervisor.
     are_supervised = False
+    speak_redis = True
+    #: The agent that watches them, if they need one.
+    operator: Any = None
 
     def __init__(self, plan: _core.Plan) -> None:
         #: If it is not None, the servers have failed, and the run ends with it.
@@ -49,11 +53,16 @@ class Servers:
         """Runs the world, as `_core.run_application` does."""
         return _core.run_application(self._plan, step, **record)
 
-    def step(self, host: _core.ApplicationHost, now: int, sockets: list[Any],
-             faults: list[Any]) -> int | None:
-        """Takes the world's news. Returns when to be called again at the latest."""
+    def join(self, machines: HostedMachines) -> None:
+        """Before the run: meets the other machines."""
+
+    def step(self, host: _core.ApplicationHost, now: int, faults: list[FaultChange]) -> None:
+        """Takes the world's news."""
         self._host, self._now = host, now
-        return None
+
+    def views(self) -> list[MachineView]:
+        """What invariants see of them."""
+        return []
 
     def start(self) -> Iterator[int]:
         """Ends when all serve."""
@@ -63,8 +72,8 @@ class Servers:
         """Ends when the servers have recovered from their faults."""
         raise NotImplementedError
 
-    def is_redis(self, address: Address) -> bool:
-        """Whether an address is known to be one of Redis before anything is sent to it."""
+    def claims(self, address: Address) -> bool:
+        """Whether an address is known to be theirs before anything is sent to it."""
         raise NotImplementedError
 
     def route(self, process: str, address: Address) -> tuple[int, int] | None:
@@ -83,9 +92,37 @@ class Servers:
         """A violation as unknown, if these servers differ from the program's own."""
         return finding
 
+    def completed(self, plan: _core.Plan) -> _core.Plan:
+        """The plan with the name of the files that they have begun with."""
+        return plan
+
     def record(self) -> ServerRecord:
         """What they leave of the run."""
         return ServerRecord({}, (), {})
+
+
+class NoServers(Servers):
+    """Of an application that is not known to use Redis. If it does, the run begins again with the
+    plan that `with_redis` makes."""
+
+    def __init__(self, plan: _core.Plan, with_redis: Callable[[_core.Plan], _core.Plan]) -> None:
+        super().__init__(plan)
+        self._with_redis = with_redis
+
+    def start(self) -> Iterator[int]:
+        return iter(())
+
+    settle = start
+
+    def claims(self, address: Address) -> bool:
+        return address[1] == LOCAL[1] or _is_of_store_node(address)
+
+    def route(self, process: str, address: Address) -> tuple[int, int] | None:
+        raise PlayAgain(self._with_redis(self._plan))
+
+
+def _is_of_store_node(address: Address) -> bool:
+    return address[1] in _STORE_PORTS and node_named(address[0]) is not None
 
 
 class Store(Servers):
@@ -112,17 +149,18 @@ class Store(Servers):
             yield self._now + POLL_INTERVAL
         self._nodes.update(ready)
 
-    def is_redis(self, address: Address) -> bool:
-        return address[1] == LOCAL[1] or self._is_of_node(address)
+    def claims(self, address: Address) -> bool:
+        return address[1] == LOCAL[1] or _is_of_store_node(address)
 
-    @staticmethod
-    def _is_of_node(address: Address) -> bool:
-        return address[1] in _STORE_PORTS and node_named(address[0]) is not None
+    def views(self) -> list[MachineView]:
+        ready = self._host.ready_nodes()
+        return [MachineView(f"n{node}", "running", node in ready, False, node)
+                for node in sorted({*self._nodes, *ready})]
 
     def route(self, process: str, address: Address) -> tuple[int, int] | None:
         ready = self._host.ready_nodes()
         self._nodes.update(ready)
-        if self._is_of_node(address):
+        if _is_of_store_node(address):
             node = node_named(address[0])
             return (node, address[1]) if node in self._nodes else None
         self._one.note(process, address)
@@ -132,4 +170,4 @@ class Store(Servers):
         return self._serving, _STORE_PORTS[0]
 
     def is_stale(self, address: Address, node: int) -> bool:
-        return node != self._serving and not self._is_of_node(address)
+        return node != self._serving and not _is_of_store_node(address)

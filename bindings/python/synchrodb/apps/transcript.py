@@ -9,14 +9,10 @@ from typing import Any
 
 from ..display.passwords import Passwords
 from ..traffic.event import Event
-from ..traffic.resp import ConnectionLog
 
 # Stored runs name `Event` as a class of this module.
-__all__ = ["EPOCH_NS", "ConnectionLog", "Event", "fold_transactions", "history_events",
-           "mask_passwords"]
+__all__ = ["Event", "fold_transactions", "history_events", "mask_passwords"]
 
-#: Simulated wall clocks begin at 2026-01-01T00:00:00Z.
-EPOCH_NS = 1_767_225_600 * 10**9
 _MAX_SHOWN = 60
 _MAX_FOLDED = 8
 

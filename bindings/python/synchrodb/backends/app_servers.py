@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from .. import _core
-from ..apps.addresses import LOCAL, Address, node_named
 from ..apps.servers import POLL_INTERVAL, ServerRecord, Servers
-from ..apps.transcript import Event
+from ..hosting.addresses import LOCAL, Address, node_named
+from ..hosting.machines import FaultChange, HostedMachines
+from ..hosting.views import MachineView
 from ..servers.base import Cluster
+from ..traffic.event import Event
 from ..verdict import Finding, conclude, unknown
 from .programs import simulated_servers
 
@@ -23,31 +25,36 @@ _MASTER_NOT_FOUND = re.compile(r"No (?:master|slave) found for '([^']*)'")
 
 class SystemServers(Servers):
     """The program's address leads new connections to the present master, as a managed Redis' name
-    does. Addresses of sentinels, and all addresses of a Redis Cluster, each get the next node."""
+    does. Addresses of sentinels, and all addresses of a Redis Cluster, each get the next node.
+    Other systems are reached by the names of their nodes. `checks`: the invariants' functions."""
 
     are_supervised = True
 
-    def __init__(self, system: Cluster, plan: _core.Plan) -> None:
+    def __init__(self, system: Cluster, plan: _core.Plan,
+                 checks: Sequence[Callable[[Any], object]] = ()) -> None:
         super().__init__(plan)
-        self._servers = simulated_servers(system, plan)
+        self.speak_redis = system.speaks_redis
+        self._servers = simulated_servers(system, plan, checks=checks)
         self._cluster = self._servers.cluster
         self._master = 0
         self._assigned: dict[Address, int] = {}
 
+    def join(self, machines: HostedMachines) -> None:
+        self._servers.join(machines)
+        self.operator = self._servers.operator
+
+    def views(self) -> list[MachineView]:
+        return self._servers.views()
+
+    def completed(self, plan: _core.Plan) -> _core.Plan:
+        return self._servers.completed(plan)
+
     def run(self, step: Any, **record: Any) -> _core.Recording:
-        def step_and_finish(host: _core.ApplicationHost, now: int) -> Any:
-            if (wanted := step(host, now)) is None:
-                self._servers.finish(host)
-            return wanted
+        return self._servers.run(step, **record)
 
-        with self._servers:
-            return _core.run_application(self._plan, step_and_finish,
-                                         programs=self._servers.launch, **record)
-
-    def step(self, host: _core.ApplicationHost, now: int, sockets: list[Any],
-             faults: list[Any]) -> int | None:
-        super().step(host, now, sockets, faults)
-        deadline = self._servers.step(host, now, sockets, faults)
+    def step(self, host: _core.ApplicationHost, now: int, faults: list[FaultChange]) -> None:
+        super().step(host, now, faults)
+        self._servers.step(host, now, faults)
         health = self._servers.health
         if failure := health.ending.detail if health.ending else health.problem:
             self.finding = unknown("the servers failed, not the program", failure)
@@ -56,9 +63,12 @@ class SystemServers(Servers):
                                    f"after a fault of its disk.\n{self._cluster.tails()}")
         if (leader := self._servers.leader) not in (None, self._master):
             if self._master:
-                self.events.append(Event("notice", now, f"server n{leader} is the new master"))
+                self.events.append(Event("notice", now, f"server n{leader} is the new "
+                                         f"{'master' if self.speak_redis else 'leader'}"))
             self._master = leader or 0
-        return deadline
+        for event in self._servers.take_losses():
+            self.events.append(Event("notice", now, f"the loss of power takes from n{event.node}: "
+                                                    f"{event.text}"))
 
     def start(self) -> Iterator[int]:
         while not self._servers.ready:
@@ -71,9 +81,9 @@ class SystemServers(Servers):
         while self._now < until:
             yield until
 
-    def is_redis(self, address: Address) -> bool:
-        return (address[1] == LOCAL[1] or self._is_of_sentinel(address)
-                or node_named(address[0]) in self._cluster.nodes)
+    def claims(self, address: Address) -> bool:
+        return (self._servers.claims(address) or self._is_of_sentinel(address)
+                or self.speak_redis and address[1] == LOCAL[1])
 
     def _is_of_sentinel(self, address: Address) -> bool:
         return address[1] in _SENTINEL_PORTS and "sentinel" in self._cluster.ports
@@ -82,8 +92,8 @@ class SystemServers(Servers):
         nodes = self._cluster.nodes
         port = "sentinel" if self._is_of_sentinel(address) else "client"
         named = node_named(address[0])
-        if named in nodes and address[1] in nodes[named].ports.values():
-            return named, address[1]
+        if not self.speak_redis or named in nodes and address[1] in nodes[named].ports.values():
+            return self._servers.route(process, address)
         if named in nodes:
             node = named
         elif port == "sentinel" or "bus" in self._cluster.ports:
@@ -94,8 +104,7 @@ class SystemServers(Servers):
         return node, nodes[node].ports[port]
 
     def has_stopped_since(self, node: int, time: int) -> bool:
-        return any(event.node == node and event.kind == "stopped" and event.time >= time
-                   for event in self._servers.events)
+        return self._servers.has_stopped_since(node, time)
 
     def excuse(self, finding: Finding) -> Finding:
         known = getattr(self._cluster, "service", None)
@@ -112,5 +121,5 @@ class SystemServers(Servers):
         return self._servers.refusals.weigh(weighed)
 
     def record(self) -> ServerRecord:
-        return ServerRecord(self._cluster.logs(), self._servers.events,
+        return ServerRecord(self._servers.logs(), self._servers.events,
                             self._servers.installed_files)

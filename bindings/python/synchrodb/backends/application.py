@@ -1,9 +1,10 @@
-"""An application against the simulated store."""
+"""An application in the simulator: against the store, a system, or only its own machines."""
 
 from __future__ import annotations
 
 import functools
 import itertools
+import random
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
@@ -13,24 +14,32 @@ from ..apps import failures
 from ..apps.app import App
 from ..apps.driver import NOTHING_TESTED
 from ..apps.explanation import AppExplanation
+from ..apps.machine import Machine
 from ..apps.play import Outcome, Play
-from ..apps.servers import Servers, Store
-from ..apps.transcript import Event, history_events
+from ..apps.servers import NoServers, Servers, Store
+from ..apps.transcript import history_events
 from ..guests import endings
 from ..guests.programs import Program, is_command, name_of
 from ..histories.history import History
-from ..nemesis.applications import APP_SWARM_FAULTS
+from ..hosting.arranging import amended, with_machines
+from ..hosting.watchers import Watching
+from ..nemesis.applications import APP_SWARM_FAULTS, swarm_of_machines
+from ..nemesis.base import Injection, Layout, Setting
 from ..nemesis.descriptions import parameter
+from ..nemesis.swarms import Swarm
 from ..servers.real_faults import is_nature
+from ..traffic.event import Event
 from ..verdict import excused
 from . import programs
 from .app_servers import SystemServers
-from .base import NOT_REPEATED, Backend, Compared, Execution, State
+from .base import NOT_REPEATED, Backend, Compared, Execution, State, TestSpec
 from .details import Details, evidence
-from .needs import need, with_arguments
+from .needs import need, of_watchers, with_arguments
 
 _FAULTS_OF_REDIS = ("those of Redis itself, such as a restart that forgets scripts and a failover "
                     "that loses writes (--server sentinel)")
+#: The nodes of a store that a run turns out to need, though the test's probe did without.
+_LATE_NODES = 3
 
 
 @dataclass(frozen=True)
@@ -40,6 +49,7 @@ class Application(Backend):
     app: App
     #: Whether a violation under the supervisor counts only if a second run gives it too.
     confirms: bool = True
+    watching: Watching = Watching()
     isolated = True
     has_sockets = True
     rules_of_repeating = (
@@ -55,20 +65,110 @@ class Application(Backend):
     def needs(self) -> list[str]:
         phases = {"setup": self.app.setup, "check": self.app.check}
         lists = {"application": self.app.processes, "services": self.app.services,
-                 "machines": self.app.machines}
+                 "machines": self.app.machines, "actions": self.app.actions}
         return [*(need(what, ", ".join(map(_called, entries)))
                   for what, entries in lists.items() if entries),
-                *(need(phase, _called(entry)) for phase, entry in phases.items() if entry)]
+                *(need(phase, _called(entry)) for phase, entry in phases.items() if entry),
+                *of_watchers(*self.watching)]
+
+    def properties(self) -> list[str]:
+        return [each.name for each in self.watching.invariants]
+
+    @property
+    def action_names(self) -> tuple[str, ...]:
+        return self.app.action_names
+
+    def check_host(self) -> None:
+        """Only a run shows whether it needs the store."""
+
+    # ---- Its machines.
+
+    @property
+    def _needs_operator(self) -> bool:
+        return bool(self.watching.invariants)
+
+    def _machines(self) -> list[_core.PlannedMachine]:
+        named = [(each.name, each.role) for each in self.app.members]
+        return [_core.PlannedMachine(name=name, role=role)
+                for name, role in named + [("operator", "operator")] * self._needs_operator]
+
+    def layout(self, test: TestSpec, may_run: bool) -> Layout:
+        known = Layout(tuple(self._machines()), actions=self.action_names, with_data=tuple(
+            each.name for each in self.app.members if each.machine and each.machine.data))
+        is_alone = self.app.clients == 1 and not (self.app.services or self.app.machines)
+        if is_alone or not may_run:
+            return known
+        # The application keeps what its probe has shown, also on its way to a campaign's workers.
+        probed = vars(self.app).setdefault("_layouts", {})
+        key = test.time_limit, test.nodes, self._needs_operator, self.call_arguments()
+        if key not in probed:
+            probed[key] = self._probe(test, known)
+        return probed[key]
+
+    def _probe(self, test: TestSpec, known: Layout) -> Layout:
+        """Runs it without faults, to see who serves, who needs the supervisor, and for how long."""
+        app = replace(self.app, debug=False)
+        has_servers = bool(app.services or app.machines)
+        plan = _core.Plan(system="programs", nodes=self._nodes_of_probe(test), time=test.time_limit,
+                          workload=self.workload_plan(), machines=known.machines)
+
+        def with_redis(plan: _core.Plan) -> _core.Plan:
+            if not has_servers:
+                raise _OnlyRedis
+            return self._with_store(plan, test.nodes)
+
+        play = Play(app, plan, functools.partial(self._servers, with_redis=with_redis))
+        try:
+            play.until_settled({})
+        except _OnlyRedis:
+            return known
+        except _core.Error:
+            pass  # each run raises it again
+        plan, reached = play.plan, play.driver.reached if play.driver else {}
+        for index, ports in reached.items():
+            plan = amended(plan, [index], ports=sorted(ports))
+        return known._replace(
+            machines=plan.machines, has_nodes=bool(plan.nodes) or not (reached or app.machines),
+            seconds=play.driver.duration / 1e9 if play.driver and app.processes else 0)
+
+    def _nodes_of_probe(self, test: TestSpec) -> int:
+        return 0
+
+    def _with_store(self, plan: _core.Plan, nodes: int = _LATE_NODES) -> _core.Plan:
+        super().check_host()
+        return plan.replace(system=self.plan_system, nodes=nodes,
+                            options={**self.default_options(), **plan.options})
+
+    def _servers(self, plan: _core.Plan, with_redis: Any = None) -> Servers:
+        return Store(plan) if plan.nodes else NoServers(plan, with_redis or self._with_store)
+
+    # ---- Its faults.
+
+    def draw_swarm(self, swarm: Swarm, setting: Setting, rng: random.Random) -> Injection:
+        if setting.layout.has_nodes:
+            return super().draw_swarm(swarm, setting, rng)
+        return swarm_of_machines(swarm.families, setting, rng)
 
     def workload_plan(self) -> _core.WorkloadPlan:
         """A client of the simulated network for each process."""
         return _core.WorkloadPlan(clients=self.app.clients, rate=1, keys=1)
 
-    def fault_kinds(self) -> dict[str, str]:
+    def fault_kinds(self, plan: _core.Plan | None = None) -> dict[str, str]:
         """By the names that `--faults` takes."""
-        return {name: name for name in (*APP_SWARM_FAULTS, _FAULTS_OF_REDIS)}
+        has_nodes = plan is None or plan.nodes
+        has_data = any(each.machine and each.machine.data for each in self.app.members)
+        names = [name for name in APP_SWARM_FAULTS if self._has_node_fault(name) and has_nodes
+                 or name.startswith(("app-", "connection-"))
+                 or name == "pause-clock-running" and self.app.machines
+                 or name in ("crash", "restart") and has_data]
+        names += [_FAULTS_OF_REDIS] * bool(has_nodes and self.plan_system == "synchrodb")
+        return {name: name for name in names + ["operator-action"] * bool(self.action_names)}
+
+    def _has_node_fault(self, name: str) -> bool:
+        return True
 
     def check_faults(self, faults: Iterable[_core.FaultAction], workload: str) -> None:
+        self.check_actions(faults := list(faults))
         for action in faults:
             if action.fault.startswith("app-") and parameter(action, "process") >= self.app.clients:
                 raise _core.InvalidInput(f"nemesis: {action.fault} strikes process "
@@ -77,9 +177,9 @@ class Application(Backend):
 
     def execute(self, plan: _core.Plan, **record: Any) -> Execution:
         self.check_faults(plan.faults, self.app.name)
-        play = Play(self.app, plan, self._servers)
+        play = self._play(self.app, plan)
         outcome = play.until_settled(record)
-        finding, events = outcome.finding, outcome.events
+        finding, events, plan = outcome.finding, outcome.events, outcome.plan
         if self.confirms and finding.violated and outcome.is_supervised:
             finding = excused(finding, _how_another_differs(outcome, play)) or finding
         findings = [finding, *play.remarks]
@@ -97,19 +197,19 @@ class Application(Backend):
                          logs=outcome.left.logs, passwords=outcome.passwords, unreached=unreached,
                          details=replace(_details(outcome), explainer=explainer))
 
+    def _play(self, app: App, plan: _core.Plan) -> Play:
+        return Play(app, with_machines(plan, replace(self, app=app)._machines()), self._servers,
+                    self.watching, lambda faults: self.check_faults(faults, app.name))
+
     def _ends_without_faults(self, app: App, plan: _core.Plan) -> bool:
-        play = Play(app, plan.replace(faults=()), self._servers)
-        finding = play.until_settled({}).finding
+        finding = self.replaying()._play(app, plan.replace(faults=())).until_settled({}).finding
         return finding.verdict == "ok" or finding == NOTHING_TESTED
 
-    def _servers(self, plan: _core.Plan) -> Servers:
-        return Store(plan)
-
     def replaying(self) -> Application:
-        return replace(self, confirms=False)
+        return replace(self, confirms=False, watching=self.watching._replace(nemeses=()))
 
     def state_at(self, plan: _core.Plan, time: float | str) -> State:
-        play = Play(self.app, plan, Store)
+        play = self._play(self.app, plan)
         play.until_settled({})
         return _core.contents(play.once({"stop_at": time}).recording.result)
 
@@ -133,17 +233,33 @@ class ApplicationOnSystem(Application, programs.OnSystem):
     def needs(self) -> list[str]:
         return [*programs.OnSystem.needs(self), *super().needs()]
 
-    def fault_kinds(self) -> dict[str, str]:
-        return {name: name for name in APP_SWARM_FAULTS
-                if name.startswith("app-") or self.suits(name)}
+    @property
+    def action_names(self) -> tuple[str, ...]:
+        return (*self.app.action_names, *self.system.action_names())
+
+    def check_host(self) -> None:
+        programs.OnSystem.check_host(self)
+
+    @property
+    def _needs_operator(self) -> bool:
+        return True
+
+    def layout(self, test: TestSpec, may_run: bool) -> Layout:
+        return super().layout(test, may_run and bool(self.app.services or self.app.machines))
+
+    def _nodes_of_probe(self, test: TestSpec) -> int:
+        return test.nodes
+
+    def _has_node_fault(self, name: str) -> bool:
+        return self.suits(name)
 
     def check_faults(self, faults: Iterable[_core.FaultAction], workload: str) -> None:
         faults = list(faults)
         programs.check_faults(self.system, faults)
         super().check_faults(faults, workload)
 
-    def _servers(self, plan: _core.Plan) -> Servers:
-        return SystemServers(self.system, plan)
+    def _servers(self, plan: _core.Plan, with_redis: Any = None) -> Servers:
+        return SystemServers(self.system, plan, self.watching.checks)
 
     def state_at(self, plan: _core.Plan, time: float | str) -> State:
         raise _core.Unsupported("at: the simulator cannot see into the servers of "
@@ -154,12 +270,18 @@ class ApplicationOnSystem(Application, programs.OnSystem):
                 and (smaller.nodes, smaller.noise_key) == (plan.nodes, plan.noise_key))
 
 
+class _OnlyRedis(Exception):
+    """Ends the probe of an application that has no servers of its own."""
+
+
 def _details(outcome: Outcome) -> Details:
     return Details(events=outcome.events, machine_events=outcome.left.machine_events,
                    installed_files=outcome.left.installed_files, call_log=outcome.call_log)
 
 
 def _called(entry: Any) -> str:
+    if isinstance(entry, Machine):
+        return _called(entry.program)
     if isinstance(entry, functools.partial):
         return with_arguments(name_of(entry), *entry.args, **entry.keywords)
     return with_arguments(name_of(entry), *entry.arguments if isinstance(entry, Program) else ())

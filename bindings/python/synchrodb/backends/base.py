@@ -13,8 +13,9 @@ from ..display.described import is_ours
 from ..display.passwords import Passwords
 from ..histories.history import History
 from ..histories.table import Table
+from ..hosting.watchers import InvariantSpec, LiveNemesisSpec
 from ..nemesis.applications import STRIKES
-from ..nemesis.base import Injection, Nemesis, Setting, Strikes
+from ..nemesis.base import Injection, Layout, Nemesis, Setting, Strikes
 from ..nemesis.faults import rows_by_name
 from ..nemesis.swarms import Swarm, swarm_for_store
 from ..servers.base import Cluster
@@ -23,7 +24,6 @@ from ..verdict import Finding
 from ..workloads.builtin import Builtin
 from .details import Details
 from .needs import compare
-from .watchers import InvariantSpec, LiveNemesisSpec
 
 #: The interval of samples that nobody chose, in seconds.
 SAMPLE_EVERY = 0.1
@@ -39,6 +39,9 @@ class TestSpec(ClusterTest, Protocol):
 
     @property
     def nodes(self) -> int: ...
+
+    @property
+    def time_limit(self) -> float | str: ...
 
     @property
     def nemesis(self) -> Nemesis | None: ...
@@ -166,6 +169,10 @@ class Backend:
         """The roles, events and message types at which faults can aim."""
         return _core.Vocabulary()
 
+    def layout(self, test: TestSpec, may_run: bool) -> Layout:
+        """The machines of a test's plans. `may_run`: whether it may run the test to find out."""
+        return Layout()
+
     @property
     def has_leader(self) -> bool:
         """Whether faults can aim by role."""
@@ -213,18 +220,33 @@ class Backend:
         """Whether its nodes can have the fault of this name."""
         return True
 
-    def fault_kinds(self) -> dict[str, str]:
-        """The faults that a test could try here, each with the kind by which summaries name it."""
+    def fault_kinds(self, plan: _core.Plan | None = None) -> dict[str, str]:
+        """The faults that a test could try here, each with the kind by which summaries name it.
+        `plan`: one of the test's."""
         return {name: "partition" if name.startswith("partition-") else row["family"]
                 for name, row in rows_by_name().items()
-                if row["family"] not in ("application", "beyond", "code") and self.suits(name)}
+                if row["family"] not in ("application", "beyond", "code") and self.suits(name)
+                and (row["family"] != "operator" or self.action_names)}
+
+    @property
+    def action_names(self) -> tuple[str, ...]:
+        """What the user's operator can do."""
+        return ()
 
     def check_faults(self, faults: Iterable[_core.FaultAction], workload: str) -> None:
         """Refuses faults that have nothing to strike here."""
-        for action in faults:
+        for action in (faults := list(faults)):
             if action.fault.startswith("app-"):
                 raise _core.InvalidInput(f"nemesis: {action.fault} strikes the processes of an "
                                          f"App, but the workload is {workload}")
+        self.check_actions(faults)
+
+    def check_actions(self, faults: Iterable[_core.FaultAction]) -> None:
+        """Refuses an operator's action that the test does not define."""
+        for action in faults:
+            if action.action and action.action not in self.action_names:
+                raise _core.InvalidInput(f"nemesis: there is no action {action.action!r}; the test "
+                                         f"has {', '.join(self.action_names) or 'none'}")
 
     # ---- Running it.
 

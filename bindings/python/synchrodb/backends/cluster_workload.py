@@ -1,19 +1,16 @@
-"""A workload's clients on a `Cluster`: what they are told to do, and whether they are served."""
+"""A workload's clients on a `Cluster`: whether they are served, and by which nodes."""
 
 from __future__ import annotations
 
 import random
-import time
 from collections import Counter, deque
 from dataclasses import dataclass
-from typing import NamedTuple
 
 from .. import _core
 from ..checkers.stats import kind_of
-from ..servers.node import BaseNode
-from ..servers.roaming import RoamingClient
+from ..servers.orders import Report
 from ..verdict import Finding
-from ..workloads.base import Call, Outcome, Workload
+from ..workloads.base import Call, Workload
 from ..workloads.interpreter import Interpreter
 
 #: Seconds that a client waits for each command, unless the user says otherwise.
@@ -22,42 +19,6 @@ CALL_TIMEOUT = 5.0
 _FEWEST_FAILURES = 3
 #: So many answers of nodes in turn, without a failure between them, come from no single leader.
 _FEWEST_TURNS = 6
-
-
-class Order(NamedTuple):
-    """What a client does next. Without a call it closes its connection, and reports nothing.
-
-    `begins`: whether the call is its operation's first. `node`: where it must go; None: the client
-    chooses. `delay`: seconds to wait first.
-    """
-
-    call: Call | None
-    begins: bool = False
-    node: BaseNode | None = None
-    delay: float = 0
-
-
-class Report(NamedTuple):
-    """How a client's call has ended, and the id of the node that it went to."""
-
-    client: int
-    outcome: Outcome
-    node: int
-
-
-def carry_out(order: Order, client: int, session: RoamingClient) -> Report | None:
-    """Runs in the client's own thread or greenlet."""
-    if order.call is None:
-        session.close()
-        return None
-    if order.delay:
-        time.sleep(order.delay)
-    if order.node is not None:
-        session.go_to(order.node)
-    elif order.begins:
-        session.begin_operation()
-    node = session.node
-    return Report(client, session.outcome(order.call), node.id)
 
 
 @dataclass
@@ -85,6 +46,8 @@ class ClusterInterpreter(Interpreter):
         self._disturbed = self._faults_end
         #: When each node last answered a call.
         self.answered: dict[int, int] = {}
+        #: By the process and the time of an operation's end, the node that its last call went to.
+        self.asked_nodes: dict[tuple[int, int], int] = {}
         #: How many calls each node has answered since the faults ended.
         self.late_answers: Counter[int] = Counter()
         #: Why each node last failed to answer a call.
@@ -115,6 +78,7 @@ class ClusterInterpreter(Interpreter):
             return following
         event, why = self.history[-1], self._unanswered.pop(client, None)
         kind = kind_of(event)
+        self.asked_nodes[event["process"], event["time"]] = node
         if event["type"] == "ok" or why is None:
             self._served[kind] = now
             self._stalled.pop(kind, None)

@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from .. import _core
-from ..apps.transcript import Event
 from ..guests.system_calls import CallLog, first_difference
 from ..servers.machine import MachineEvent
+from ..traffic.event import Event
 
 _MAX_NAMED_FILES = 20
 
@@ -44,6 +44,8 @@ class Details:
     peer_messages: int = 0
     #: What all keys begin with, on real servers that had data already.
     key_prefix: str = ""
+    #: On a cluster: by the process and the time of an operation's end, the node that it asked last.
+    asked_nodes: Mapping[tuple[int, int], int] | None = None
     #: A protocol's events before the final phase, whose operations a plan can list.
     listable: list[dict[str, Any]] | None = None
     #: Makes the story from `violated`, `detail` and `reproduce`; None: the simulator tells it.

@@ -9,13 +9,14 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from .. import _core
 from ..checkers.base import Both, Checker
 from ..display.described import described
 from ..display.passwords import without_passwords
+from ..hosting.watchers import InvariantSpec, LiveNemesisSpec, Watcher
 from ..verdict import Finding, doubt, remark
 
 _MAX_DESCRIPTION = 200
@@ -59,6 +60,18 @@ def of_checker(checker: Checker | None) -> list[str]:
     if isinstance(checker, Both):
         return [line for each in checker.checkers for line in of_checker(each)]
     return [] if checker is None else [need(f"checker {checker.name}", checker)]
+
+
+def of_watchers(invariants: Iterable[InvariantSpec],
+                nemeses: Iterable[LiveNemesisSpec]) -> list[str]:
+    """A line for each invariant and each live nemesis."""
+    return [*(need(f"invariant {each.name}", _schedule(each)) for each in invariants),
+            *(need(f"live nemesis {function_name(each.strike)}", _schedule(each))
+              for each in nemeses)]
+
+
+def _schedule(watcher: Watcher) -> str:
+    return f"at {list(watcher.at)}" if watcher.every is None else f"every {watcher.every}"
 
 
 def compare(plan: _core.Plan, own: Sequence[str]) -> list[Finding | None]:

@@ -22,10 +22,11 @@ from ..servers.base import Cluster
 from ..servers.health import Health
 from ..servers.keyspace import Keyspace
 from ..servers.node import BaseNode
+from ..servers.orders import Order, Report
 from ..verdict import IDLE_CLIENTS, Finding, of_checker, unknown
 from ..workloads.base import Call, Workload
 from .base import Execution
-from .cluster_workload import ClusterInterpreter, Order, Report
+from .cluster_workload import ClusterInterpreter
 from .details import Details
 from .final_reads import without_final_reads
 
@@ -344,7 +345,9 @@ class Phases:
             IDLE_CLIENTS if self._began_late and history else None]))
         prefix = "" if stage.keyspace is None else stage.keyspace.prefix
         done = Execution(self._plan, [*health.weigh(findings, self._plan)], history,
-                         checked=checked, details=Details(key_prefix=prefix))
+                         checked=checked, details=Details(key_prefix=prefix, asked_nodes={
+                             (process, time + stage.origin): node
+                             for (process, time), node in self.interpreter.asked_nodes.items()}))
         if checker is None:
             done.caveats["checker"] = "none, so only service was judged"
         answered = self.interpreter.answered

@@ -14,29 +14,38 @@ from typing import TYPE_CHECKING, Any
 
 from .. import _core
 from ..checkers.base import Checker
-from ..guests import traced
+from ..display.passwords import Passwords
+from ..guests import endings, traced
 from ..guests.system_calls import CallLog
 from ..histories.history import History
+from ..hosting.arranging import PlayAgain, amended, remarks_on_prepared, with_machines
+from ..hosting.machines import SECOND, HostedMachines
+from ..hosting.tape import decoded
+from ..hosting.watchers import Watchers, Watching
 from ..nemesis.applications import STRIKES_OF_PROGRAMS
-from ..nemesis.base import Injection, Setting, Strikes
+from ..nemesis.base import Injection, Layout, Setting, Strikes
+from ..nemesis.descriptions import describe_fault
 from ..nemesis.programs import swarm_for_programs
 from ..nemesis.swarms import Swarm
 from ..servers.base import Cluster
 from ..servers.keyspace import Keyspace
+from ..servers.machine import MachineEvent
+from ..servers.orders import Order, Report
 from ..verdict import conclude, remark, unknown
-from ..workloads.base import Workload
+from ..workloads.base import Outcome, Workload
 from .base import (NOT_REPEATED, SAMPLE_EVERY, Backend, Execution, State, TestSpec,
                    settings_caveat)
-from .cluster_workload import CALL_TIMEOUT, Order, Report, carry_out
+from .cluster_workload import CALL_TIMEOUT
 from .details import evidence
-from .needs import need
+from .needs import need, of_watchers
 from .phases import LATER, Phases
 from .scripted import RunRandom, Scripted
 
 if TYPE_CHECKING:
-    from ..servers.simulated import SimulatedServers
+    from ..servers.simulated import ClusterAgent, SimulatedServers
 
-_SECOND = 10**9
+#: A call takes at least so many nanoseconds, or a workload that retries at once would hold up time.
+_SHORTEST_CALL = 100_000
 
 
 def check_faults(system: Cluster, faults: Iterable[_core.FaultAction]) -> None:
@@ -71,6 +80,10 @@ class OnSystem(Backend):
         return self.system.reports_leader
 
     @property
+    def action_names(self) -> tuple[str, ...]:
+        return self.system.action_names()
+
+    @property
     def app_strikes(self) -> Strikes:
         return STRIKES_OF_PROGRAMS
 
@@ -103,77 +116,100 @@ class OnSystem(Backend):
 
 
 class _VirtualStage:
-    """One run: the phases in the simulator's steps, and each client in a greenlet."""
+    """One run: the phases in the simulator's steps, and each client in a process of its own."""
 
-    def __init__(self, servers: SimulatedServers, backend: Programs, plan: _core.Plan) -> None:
-        self._servers, self._backend, self._plan = servers, backend, plan
+    def __init__(self, servers: SimulatedServers, machines: HostedMachines,
+                 backend: Programs) -> None:
+        self._servers, self._machines, self._backend = servers, machines, backend
         self.cluster, self.health = servers.cluster, servers.health
         self.keyspace: Keyspace | None = None
         self.reports: deque[Report] = deque()
-        self._host: Any = None
-        self._run_time = 0
         #: When the plan's time began.
         self.origin = 0
         #: None until the cluster has formed.
         self.phases: Phases | None = None
+        #: Whether a client has ended a call.
+        self.has_reports = False
+        self.watchers = Watchers(backend.watching, machines, servers.operator, servers.views,
+                                 lambda faults: backend.check_faults(faults, backend.workload.name))
         self._script = self._play()
-        clients = range(backend.workload.clients)
-        self._orders: list[deque[Order]] = [deque() for _ in clients]
-        self._waiters: list[list[Any]] = [[] for _ in clients]
+        self._clients = [self._client(number) for number in range(backend.workload.clients)]
 
     def step(self, host: _core.ApplicationHost, now: int) -> int | None:
         """Runs all that can run now. Returns when to be called again; None: the run is over."""
-        self._host, self._run_time = host, now
-        servers = self._servers
-        deadline = servers.step(host, now, host.socket_changes(), host.fault_changes())
-        while self.health.ending is None and (wake := next(self._script, None)) is not None:
+        machines, health, faults = self._machines, self.health, host.fault_changes()
+        machines.take_news(host, now)
+        self._servers.step(host, now, faults)
+        for serial, action, begins, victims in faults:
+            if victims and not action.nodes and not machines.strike(serial, action, begins, victims):
+                name = machines.plan.machines[victims[0]].name
+                self._servers.note("fault", describe_fault(action, begins, process=name))
+        while health.ending is None:
+            machines.run()
+            self._check_addresses()
+            health.ending = health.ending or self.watchers.violation
+            if health.ending is not None or (wake := next(self._script, None)) is None:
+                break
             if wake > self.now:
-                return min(wake + self.origin, deadline or LATER, now + 60 * _SECOND)
-            deadline = servers.step(host, now)
-        servers.finish(host)
+                return machines.next_turn(min(wake + self.origin, now + 60 * SECOND))
         return None
 
+    def _check_addresses(self) -> None:
+        for address, (process, thread, site) in self._machines.network.unserved.items():
+            where = f" at {endings.Sources(process.guest).cited(site)}" * (site is not None)
+            raise _core.Unsupported(
+                f"system: a connection to {address[0]}:{address[1]} is not available in the "
+                f"simulator, where a cluster's code reaches only its nodes\n  {process.name}{where}")
+
     def _play(self) -> Iterator[int]:
-        servers, backend = self._servers, self._backend
+        servers, machines, backend = self._servers, self._machines, self._backend
         while not servers.ready:
             yield LATER
-        self.origin, self.keyspace = self._run_time, servers.keyspace
-        self.phases = Phases(self, self._plan, backend.workload, backend.generator,
-                             RunRandom(self._host.draw), CALL_TIMEOUT)
-        for number in range(backend.workload.clients):
-            servers.time.spawn(functools.partial(self._client, number))
+        self.origin, self.keyspace = machines.now, servers.keyspace
+        self.phases = Phases(self, machines.plan, backend.workload, backend.generator,
+                             RunRandom(machines.host.draw), CALL_TIMEOUT)
         self.announce("the cluster has formed, and the clients begin")
-        self._host.begin_faults()
+        machines.begin_faults()
+        self.watchers.begin()
         yield from self.phases.play()
 
-    def _client(self, number: int) -> None:
-        servers, orders = self._servers, self._orders[number]
-        servers.network.connect_as(number)
-        session = self.cluster.workload_client(number, CALL_TIMEOUT)
-        while servers.time.wait(self._waiters[number], orders.__len__):
-            began = self.now
-            if (report := carry_out(orders.popleft(), number, session)) is None:
-                continue
-            if self.now == began:  # a workload that retries at once would never let time pass
-                servers.time.scheduler.sleep(0)
-            self.reports.append(report)
+    def _client(self, number: int) -> ClusterAgent:
+        from ..servers.remote import Client
+        from ..servers.simulated import ClusterAgent
+
+        agent: ClusterAgent = ClusterAgent(
+            self._servers, self._machines, number,
+            lambda: Client(self.cluster, number, CALL_TIMEOUT, agent.process.lives > 0))
+        return agent
+
+    def _take_report(self, given_at: int, report: Report | None) -> None:
+        if report is not None:
+            self.has_reports = True
+            early = given_at + _SHORTEST_CALL - self._machines.now
+            take = functools.partial(self.reports.append, report)
+            self._machines.after(early, take) if early > 0 else take()
 
     # ---- A `Stage`.
 
     @property
     def now(self) -> int:
-        return self._run_time - self.origin
+        return self._machines.now - self.origin
 
     @property
     def recovering(self) -> bool:
         return not self._servers.ready
 
     def give(self, client: int, order: Order) -> None:
-        self._orders[client].append(order)
-        self._servers.time.scheduler.wake(*self._waiters[client])
+        agent, take = self._clients[client], functools.partial(self._take_report, self._machines.now)
+        if order.call is None and not agent.has_begun:
+            return
+        node = order.node.id if order.node else min(self.cluster.nodes)
+        lost = order.call and Report(client, Outcome("unknown", why="its client was killed"), node)
+        agent.call("carry_out", order, then=take, lost=functools.partial(take, lost))
 
     def end_faults(self) -> None:
-        self._host.end_faults()
+        self.watchers.end_faults()
+        self._machines.host.end_faults()
         self.announce("all faults end")
 
     def begin_recovery(self) -> None:
@@ -194,6 +230,7 @@ class Programs(OnSystem):
     options: Mapping[str, int] = field(default_factory=dict)
     #: Whether a violation counts only if a second run gives it too.
     confirms: bool = True
+    watching: Watching = Watching()
     rules_of_repeating = (
         "The simulator decides time, random numbers and the order of threads. It does not decide "
         "what installed files hold, what the processor's RDRAND returns, or what the cluster's "
@@ -201,7 +238,18 @@ class Programs(OnSystem):
 
     def needs(self) -> list[str]:
         clients = Scripted(self.workload, self.generator, self.checker)
-        return [*super().needs(), *clients.needs()]
+        return [*super().needs(), *clients.needs(), *of_watchers(*self.watching)]
+
+    def properties(self) -> list[str]:
+        return [each.name for each in self.watching.invariants]
+
+    def _machines(self) -> tuple[_core.PlannedMachine, ...]:
+        return (*(_core.PlannedMachine(name=f"client-{number}", role="client")
+                  for number in range(self.workload.clients)),
+                _core.PlannedMachine(name="operator", role="operator"))
+
+    def layout(self, test: TestSpec, may_run: bool) -> Layout:
+        return Layout(self._machines(), actions=self.action_names)
 
     def workload_plan(self) -> _core.WorkloadPlan:
         return _core.WorkloadPlan(clients=self.workload.clients, rate=self.workload.rate)
@@ -216,7 +264,9 @@ class Programs(OnSystem):
             raise _core.InvalidInput(f"nodes: the plan has {plan.nodes}, the system "
                                      f"{len(self.system.nodes)}")
         self.check_faults(plan.faults, self.workload.name)
-        done = self._play(plan, **record)
+        saved, plan = plan, with_machines(plan, self._machines())
+        plan, done = self._until_settled(plan, record)
+        done.findings += remarks_on_prepared(saved, done.plan)
         found = conclude(done.findings, plan.tolerated)
         if self.confirms and found.verdict == "violation":
             if difference := _difference(done, other := self._play(plan)):
@@ -226,26 +276,49 @@ class Programs(OnSystem):
                     f"{self.rules_of_repeating}."))]
         return done
 
+    def _until_settled(self, plan: _core.Plan,
+                       record: dict[str, Any]) -> tuple[_core.Plan, Execution]:
+        """Returns the plan that has been played to its end."""
+        # Code that needs the supervisor for its first call needs it in every seed.
+        known: dict[str, str] = vars(self.system).setdefault("_supervised", {})
+        while True:
+            for role, why in known.items():
+                plan = amended(plan, [index for index, each in enumerate(plan.machines)
+                                      if each.role == role and not each.supervised], supervised=why)
+            try:
+                return plan, self._play(plan, **record)
+            except PlayAgain as again:
+                plan = again.plan
+                if vars(again).get("is_at_start"):
+                    known.update({each.role: each.supervised for each in plan.machines
+                                  if each.supervised})
+
     def _play(self, plan: _core.Plan, **record: Any) -> Execution:
-        servers = simulated_servers(self.system, plan, keyspace=True)
+        servers = simulated_servers(self.system, plan, keyspace=True, checks=self.watching.checks)
         servers.cluster.accept_test(self, plan)
-        stage = _VirtualStage(servers, self, plan)
         # These tables are small, and another run to get them would take seconds.
         record |= {"trace": True, "sample_every": record.get("sample_every") or SAMPLE_EVERY}
+        machines = HostedMachines(plan, servers, self._expression, [], Passwords())
+        servers.join(machines)
+        stage = _VirtualStage(servers, machines, self)
         try:
-            with servers, CallLog() as call_log:
-                recording = _core.run_application(plan, stage.step, programs=servers.launch,
-                                                  **record)
+            with machines, CallLog() as call_log:
+                recording = servers.run(stage.step, **record)
         except BaseException as error:
-            vars(error).update(history=stage.phases.history() if stage.phases else [])
+            vars(error).update(history=stage.phases.history() if stage.phases else [],
+                               is_at_start=not stage.has_reports)
             raise
         done = self._judged(plan, stage, recording.result)
+        done.plan = servers.completed(stage.watchers.plan)
         done.findings = [servers.refusals.weigh(each) for each in done.findings if each]
-        if conclude(done.findings, plan.tolerated).verdict == "ok":
+        verdict = conclude(done.findings, plan.tolerated).verdict
+        if verdict == "ok":
             done.findings.append(remark(str(servers.refusals)))
         done.recording, done.script = recording, self.workload.name
-        done.logs = servers.cluster.logs()
-        done.details = replace(done.details, machine_events=servers.events, call_log=call_log,
+        done.logs, done.passwords = servers.logs(), machines.passwords
+        events = [*servers.events, *_of_clients(machines, with_words=verdict == "violation")]
+        done.details = replace(done.details, call_log=call_log,
+                               machine_events=sorted(events, key=lambda event: event.time),
                                installed_files=servers.installed_files)
         return done
 
@@ -254,10 +327,12 @@ class Programs(OnSystem):
             stage.health.ending = unknown("the simulator ended the run early", result.detail)
         if stage.phases is None:
             return Execution(plan, [stage.health.ending], History.from_events([]))
-        return stage.phases.judge(self.checker)
+        done = stage.phases.judge(self.checker)
+        done.findings += [*stage.watchers.tolerated, *stage.watchers.doubts()]
+        return done
 
     def replaying(self) -> Programs:
-        return replace(self, confirms=False)
+        return replace(self, confirms=False, watching=self.watching._replace(nemeses=()))
 
     def state_at(self, plan: _core.Plan, time: float | str) -> State:
         raise _core.Unsupported(f"at: the simulator cannot see into the servers of "
@@ -274,17 +349,30 @@ def simulated_servers(system: Cluster, plan: _core.Plan, **how: Any) -> Simulate
     try:
         from ..servers.simulated import SimulatedServers
     except ModuleNotFoundError as error:
-        if error.name != "greenlet":
+        if error.name not in ("cloudpickle", "greenlet"):
             raise
-        raise _core.Unsupported("system: needs the package greenlet (Debian: "
-                                "python3-greenlet)") from None
+        raise _core.Unsupported(f"system: needs the package {error.name} (Debian: "
+                                f"python3-{error.name})") from None
     return SimulatedServers(system, plan, **how)
+
+
+def _of_clients(machines: HostedMachines, with_words: bool) -> list[MachineEvent]:
+    """The faults that have struck them; and `with_words`, what they have said to the nodes."""
+    events = [MachineEvent(each.time, 0, "fault", each.text) for each in machines.events]
+    tapes = [each for each in machines.network.tapes if with_words and each.process != "operator"]
+    for each in decoded(tapes, machines.passwords):
+        if each.kind == "command" and not each.is_handshake:
+            answer = f"-> {each.reply}" if each.reply else each.note and f"-> {each.note}"
+            events.append(MachineEvent(each.end or each.time, int(each.peer[1:]), "said",
+                                       f"{each.process}: {each.text} {answer}".rstrip()))
+    return events
 
 
 def _difference(one: Execution, other: Execution) -> str:
     """How two executions of one plan differ, in words; empty if they do not."""
     assert one.recording is not None and other.recording is not None
-    for first, second in zip(one.details.machine_events, other.details.machine_events):
+    for first, second in zip(*([event for event in each.details.machine_events
+                                if event.kind != "said"] for each in (one, other))):
         if first != second:
             return (f"they part at {first.time / 1e9:.6f} s, where n{first.node} has "
                     f"{first.text[:200]!r}, and then {second.text[:200]!r}")

@@ -17,6 +17,7 @@ from ..apps.app import App
 from ..client import seconds
 from ..histories.history import History
 from ..nemesis import Stack, Swarm, compile
+from ..nemesis.base import Layout
 from ..nemesis.processes import PowerOutage, is_power_outage
 from ..servers import real_faults
 from ..servers.base import Cluster
@@ -68,7 +69,7 @@ class RealServers(Backend):
         """What the simulator needs to run the same plan."""
         return self._test.backend().needs()
 
-    def fault_kinds(self) -> dict[str, str]:
+    def fault_kinds(self, plan: _core.Plan | None = None) -> dict[str, str]:
         """Those of the test that this cluster can have, and outages, which it must survive
         although only the simulator can try them."""
         return {name: kind for name, kind in self._test.backend().fault_kinds().items()
@@ -113,6 +114,11 @@ class RealServers(Backend):
                 cluster.close(keep=not ok)
 
     def _check_supported(self, plan: _core.Plan) -> None:
+        hosted = {word for each in plan.machines for word in (each.name, each.role)}
+        for action in plan.faults:
+            if action.target in hosted or action.action not in ("", *self._cluster.action_names()):
+                raise _core.Unsupported(f"nemesis: {action.action or action.fault} of "
+                                        f"{action.target} needs the simulator")
         if self._refuses:
             real_faults.check_supported(plan, self._cluster, self._ignored_arguments(plan))
 
@@ -121,7 +127,8 @@ class RealServers(Backend):
         parts = [] if self._test.nemesis is None else self._test.nemesis.parts()
         given = Stack(tuple(part for part in parts if not isinstance(part, Swarm)))
         injected = compile(given, nodes=plan.nodes, until=plan.faulty_time, time=plan.time,
-                           seed=plan.seed, processes=plan.workload.clients)
+                           seed=plan.seed, processes=plan.workload.clients,
+                           layout=Layout(plan.machines))
         loses_power = getattr(self._cluster, "fault_injection", False)
         ignored = real_faults.without_effect(injected.faults, loses_power)
         if not loses_power and any(isinstance(part, PowerOutage) for part in parts):

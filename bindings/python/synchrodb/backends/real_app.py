@@ -12,10 +12,11 @@ from typing import Any
 from .. import _core
 from ..apps import failures
 from ..apps.app import App
-from ..apps.driver import NOTHING_TESTED, process_names
+from ..apps.driver import NOTHING_TESTED
 from ..guests import endings
 from ..guests.children import Child, Zygote, zygote_for
 from ..guests.programs import is_command
+from ..guests.python.native.watch import report_in
 from ..guests.run_folder import RunFolder, run_folder
 from ..histories.history import History
 from ..nemesis.descriptions import parameter
@@ -56,7 +57,7 @@ class _Inbox:
                 while data := connection.recv(1 << 16, socket.MSG_DONTWAIT):
                     self._received[connection] += data
                 connection.close()
-                if (failure := failures.report_in(self._received.pop(connection))) is not None:
+                if (failure := report_in(self._received.pop(connection))) is not None:
                     yield failure
 
     def close(self) -> None:
@@ -123,7 +124,7 @@ class _Driver:
                             [each for each in self._plan.faults if each.fault in OF_APPLICATIONS
                              and parameter(each, "process") == position],
                             is_service=position >= len(app.processes))
-                   for position, name in enumerate(process_names(app))]
+                   for position, name in enumerate(each.name for each in app.members[:app.clients])]
         self.nemesis.start(began := time.monotonic())
         try:
             finding = self._run(workers)

@@ -14,10 +14,10 @@ from .. import _core
 from ..servers.base import Cluster
 from ..servers.health import Health
 from ..servers.keyspace import Keyspace
+from ..servers.orders import Order, Report, carry_out
 from ..servers.real_nemesis import RealNemesis
 from ..servers.real_recording import Recorder, Sampler
 from ..verdict import unknown
-from .cluster_workload import Order, Report, carry_out
 from .phases import Phases
 
 #: Nanoseconds between two looks at the servers' processes.

@@ -15,6 +15,7 @@ from ..display.described import is_ours
 from ..forms import node_index
 from ..generators.planned import generator_for
 from ..histories.history import History
+from ..hosting.watchers import InvariantSpec, LiveNemesisSpec, Watcher
 from ..verdict import IDLE_CLIENTS, Finding, of_checker, of_world
 from ..workloads.base import Call, Outcome, Workload
 from ..workloads.interpreter import Interpreter
@@ -22,7 +23,6 @@ from . import needs
 from .base import Backend, Execution, State
 from .builtin import judged
 from .final_reads import without_final_reads
-from .watchers import InvariantSpec, LiveNemesisSpec, Watcher
 
 Events = list[dict[str, Any]]
 _OfView = Callable[[_core.WorldView], object]
@@ -203,9 +203,7 @@ class Scripted(Backend):
         if self.generator is not None:
             lines.append(needs.need("generator", self.generator))
         lines += needs.of_checker(self.checker)
-        lines += [needs.need(f"invariant {each.name}", _schedule(each)) for each in self.invariants]
-        return lines + [needs.need(f"live nemesis {needs.function_name(each.strike)}",
-                                   _schedule(each)) for each in self.nemeses]
+        return lines + needs.of_watchers(self.invariants, self.nemeses)
 
     def workload_plan(self) -> _core.WorkloadPlan:
         assert self.workload is not None
@@ -258,10 +256,6 @@ class Scripted(Backend):
         code = [None if self.workload is None else type(self.workload), self.generator,
                 *(each.check for each in self.invariants), *(each.strike for each in self.nemeses)]
         return [each for each in code if each is not None and not is_ours(each)]
-
-
-def _schedule(watcher: Watcher) -> str:
-    return f"at {list(watcher.at)}" if watcher.every is None else f"every {watcher.every}"
 
 
 def _with_memory(function: _OfView, nodes: NodeSet | None) -> _OfView:

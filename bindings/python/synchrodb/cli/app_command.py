@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import argparse
-import shlex
 import warnings
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from .. import _core
 from .arguments import add_faults, add_seeds, natural
@@ -21,14 +20,13 @@ from .program_command import (
 
 if TYPE_CHECKING:
     from ..exploration.campaigns import Campaign, Result
-    from ..guests.programs import Program
     from ..runs.run import Run
     from ..servers.base import Cluster
     from ..test import Test
 
 DESCRIPTION = """\
-Runs programs that use Redis against a simulated cluster, in virtual time and under faults. They
-find it at REDIS_URL or at their own address for it. Each file and each --exec is a process; what
+Runs programs on simulated machines, in virtual time and under faults. Those that use Redis find a
+cluster at REDIS_URL or at their own address for it. Each file and each --exec is a process; what
 follows -- is their command line. A PROGRAM is a Python file, or any command in quotes.
 Exit codes: 0 ok, 1 a violation, 2 bad input, 3 unknown."""
 
@@ -55,7 +53,14 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--service", action="append", default=[], metavar="PROGRAM",
         help="runs beside the others until they have ended and the faults have healed")
     add("--machine", action="append", default=[], metavar="COMMAND",
-        help="another server, such as PostgreSQL; it starts first, and meets no faults")
+        help="another server, such as PostgreSQL; it starts first, and is stopped last")
+    add("--data", action=_OfLastMachine, metavar="FOLDER",
+        help="of that machine: a simulated disk, so that faults restart it and cut its power")
+    add("--prepare", action=_OfLastMachine, metavar="COMMAND",
+        help="of that machine: fills its --data once for all seeds, such as initdb")
+    add("--name", action=_OfLastMachine, metavar="HOST", help="of that machine [its program's]")
+    add("--action", action="append", default=[], metavar="PROGRAM",
+        help="what an operator does now and then, such as a migration")
     add("--setup", metavar="PROGRAM", help="runs first, without faults")
     add("--check", metavar="PROGRAM", help="runs last, without faults")
     add("--server", choices=("synchrodb", "redis", "sentinel", "cluster"),
@@ -71,20 +76,23 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--debug", action="store_true",
         help="with --seed or --plan: pdb at breakpoint() and at the failure")
     add_campaign_arguments(parser)
-    parser.set_defaults(seeds=range(100), **_DEFAULTS)
+    parser.set_defaults(seeds=range(100), of_machines={}, **_DEFAULTS)
 
 
-def _program(text: str, arguments: Sequence[str] = ()) -> Program:
-    """A file, or a command line as a shell would split it."""
-    from ..guests.programs import Program
+class _OfLastMachine(argparse.Action):
+    """An option that describes the --machine before it."""
 
-    try:
-        words = [text] if Path(text).is_file() else shlex.split(text)
-    except (OSError, ValueError) as error:
-        raise _core.InvalidInput(f"{text[:200]}: is no command: {error}") from None
-    if not words:
-        raise _core.InvalidInput("a command is empty")
-    return Program(words[0], [*words[1:], *arguments])
+    def __call__(self, parser: argparse.ArgumentParser, asked: argparse.Namespace, value: Any,
+                 option: str | None = None) -> None:
+        if not asked.machine:
+            parser.error(f"{option} must follow a --machine")
+        asked.of_machines = {**asked.of_machines, (len(asked.machine) - 1, self.dest): value}
+
+
+def _machines(asked: argparse.Namespace) -> list[tuple[str, dict[str, str]]]:
+    """Each --machine with its options."""
+    return [(command, {name: value for (owner, name), value in asked.of_machines.items()
+                       if owner == position}) for position, command in enumerate(asked.machine)]
 
 
 def _system(asked: argparse.Namespace) -> Cluster | None:
@@ -111,19 +119,22 @@ def _system(asked: argparse.Namespace) -> Cluster | None:
 
 def _test_of(asked: argparse.Namespace, arguments: list[str]) -> Test:
     from ..apps.app import App
-    from ..guests.programs import Program, name_of
+    from ..apps.machine import Machine
+    from ..guests.programs import Program, as_program, name_of
     from ..test import Test
 
     processes = [*(Program(file, arguments) for file in asked.files),
-                 *(_program(command, arguments) for command in asked.exec)]
-    services = [*map(_program, asked.service)]
+                 *(as_program(command, arguments) for command in asked.exec)]
+    services = [*map(as_program, asked.service)]
     if not processes and not services:
         raise _core.InvalidInput("give a program: FILE.py, --exec or --service")
     name = Path(asked.files[0]).stem if asked.files else name_of([*processes, *services][0])
     app = App(processes=processes * asked.copies, services=services,
-              machines=[*map(_program, asked.machine)], name=name,
-              setup=None if asked.setup is None else _program(asked.setup),
-              check=None if asked.check is None else _program(asked.check),
+              machines=[Machine(command, **more) if more else as_program(command)
+                        for command, more in _machines(asked)],
+              actions=[*map(as_program, asked.action)], name=name,
+              setup=None if asked.setup is None else as_program(asked.setup),
+              check=None if asked.check is None else as_program(asked.check),
               cpu_limit=asked.cpu_limit, debug=asked.debug)
     limit = asked.time_limit + "s" * asked.time_limit[-1:].isdigit()
     nodes = {} if asked.nodes is None else {"nodes": asked.nodes}
@@ -137,8 +148,10 @@ class _Command(ProgramCommand):
     def __init__(self, asked: argparse.Namespace, arguments: list[str],
                  say: Callable[[object], None], warned: list[warnings.WarningMessage]) -> None:
         files = [f"./{file}" if file.startswith("-") else file for file in asked.files]
-        repeated = [f"--{name}={each}" for name in ("exec", "service", "machine")
+        repeated = [f"--{name}={each}" for name in ("exec", "service", "action")
                     for each in getattr(asked, name)]
+        repeated += [f"--{name}={value}" for command, more in _machines(asked)
+                     for name, value in {"machine": command, **more}.items()]
         words = ["app", *files, *repeated, *changed_flags(asked, _DEFAULTS)]
         super().__init__(_test_of(asked, arguments), words, arguments, say)
         self._asked, self._warned = asked, warned

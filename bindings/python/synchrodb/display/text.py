@@ -41,3 +41,18 @@ def read_text(path: str | os.PathLike[str]) -> str:
         pass
     raise _core.InvalidInput(f"{path}: this file is not UTF-8 text; unpack it if it is compressed "
                              "(gzip), or save it as UTF-8 if it has another encoding (UTF-16)")
+
+
+def whole_log(text: str, most: int = 200) -> str:
+    r"""A log for a message, indented. Only a long one loses its middle, since a program names the
+    cause of its failure either first or last.
+
+    >>> print(whole_log("a\nb\nc\nd\n", most=2))
+      a
+      … 2 lines
+      d
+    """
+    lines = [line[:1_000] for line in text.splitlines()]
+    if len(lines) > most:
+        lines[most // 2:-(most // 2)] = [f"… {len(lines) - most:,} lines"]
+    return "\n".join(f"  {line}" for line in lines)

@@ -219,7 +219,8 @@ class Campaign:
     @functools.cached_property
     def fault_kinds(self) -> dict[str, str]:
         """The faults that its system can have, each with the kind by which `tested` names it."""
-        return _backend_of(self.subject).fault_kinds()
+        plan = self.results[0].plan if self.results and self.subject is not None else None
+        return _backend_of(self.subject).fault_kinds(plan)
 
     @functools.cached_property
     def caveats(self) -> dict[str, str]:

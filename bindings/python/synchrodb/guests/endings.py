@@ -10,14 +10,13 @@ from .. import _core
 from ..display.passwords import Passwords, without_passwords
 from ..verdict import Finding, unknown
 from .last_words import uncaught_in
+from .outages import means_outage
 from .programs import Guest, Program
 from .python import frames
 from .python.frames import Frame
 
 #: How the cluster refuses a command that Redis has and SynchroDB lacks.
 NOT_OFFERED = ("unknown command", "unknown subcommand", "not supported", "CONFIG SET failed")
-#: Exceptions by which clients say that the server cannot be reached, or cannot serve just now.
-_CONNECTION_ERRORS = {"ConnectionError", "ClusterDownError", "TryAgainError", "MasterDownError"}
 #: The cause of a test that pytest has skipped, and of one that has failed as its author expects.
 SKIPPED, EXPECTED_FAILURE = "the test was skipped", "the test failed as expected"
 
@@ -125,8 +124,7 @@ def hang(sources: Sources, lane: str, command: str, site: Frame | None) -> Findi
 def _is_connection_error(chain: list[dict[str, Any]]) -> bool:
     """Whether the last exception is one, or a library's translation of one."""
     for raised in reversed(chain):
-        bases = set(raised["bases"])
-        if bases & _CONNECTION_ERRORS or {"TimeoutError", "RedisError"} <= bases:
+        if means_outage(raised):
             return True
         if not raised["frames"] or frames.is_own(raised["frames"][-1][0]):
             break

@@ -8,6 +8,7 @@ import inspect
 import os
 import pickle
 import re
+import shlex
 import shutil
 import tokenize
 from collections.abc import Callable, Sequence
@@ -105,6 +106,21 @@ class Guest(Protocol):
         """Whether its processes use the terminal and stop in pdb."""
 
 
+def as_program(text: str, arguments: Sequence[str] = ()) -> Program:
+    """A file, or a command line as a shell would split it.
+
+    >>> as_program("sh -c 'exit 0'").arguments
+    ('-c', 'exit 0')
+    """
+    try:
+        words = [text] if os.path.isfile(text) else shlex.split(text)
+    except ValueError as error:
+        raise _core.InvalidInput(f"{text[:200]}: is no command: {error}") from None
+    if not words:
+        raise _core.InvalidInput("a command is empty")
+    return Program(words[0], [*words[1:], *arguments])
+
+
 def as_entry(argument: str, entry: Any) -> Entry:
     """A file as a `Program`, or a function that a process of its own can call."""
     if isinstance(entry, (str, os.PathLike)):
@@ -158,15 +174,15 @@ def packed(entry: Any) -> tuple[Any, ...] | bytes:
 def libraries_of(app: Guest) -> tuple[str, ...]:
     """The modules that a guest's files import. They are loaded once for all its runs."""
     names: set[str] = set()
-    of_tests: list[str] = []
+    named: list[str] = []
     for entry in app.entries:
         code = getattr(_unwrapped(entry), "__code__", None)
         if isinstance(entry, Program):
             names |= _imports(entry.source)
-        elif hasattr(entry, "libraries") and hasattr(entry, "file"):  # a test of pytest's
-            of_tests += getattr(entry, "libraries")
+        elif hasattr(entry, "libraries"):  # a test of pytest's, or an agent
+            named += getattr(entry, "libraries")
         elif code is not None:
-            names |= _imports_of_file(code.co_filename)
+            names |= imports_of_file(code.co_filename)
     folders = {os.path.dirname(entry.file) for entry in app.entries if isinstance(entry, Program)}
 
     def is_library(package: str) -> bool:
@@ -176,11 +192,12 @@ def libraries_of(app: Guest) -> tuple[str, ...]:
             for file in (f"{package}.py", os.path.join(package, "__init__.py")))
 
     others = sorted(name for name in names if is_library(name.partition(".")[0]))
-    return tuple(dict.fromkeys([*of_tests, *others]))
+    return tuple(dict.fromkeys([*named, *others]))
 
 
 @functools.cache
-def _imports_of_file(path: str) -> frozenset[str]:
+def imports_of_file(path: str) -> frozenset[str]:
+    """The modules that a Python file imports, anywhere in it."""
     try:
         with tokenize.open(path) as file:
             return _imports(file.read())

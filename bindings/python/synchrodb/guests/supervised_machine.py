@@ -19,9 +19,9 @@ class SupervisedMachine:
     calls shows its `name`."""
 
     def __init__(self, launch: _core.Launch, seed: int, number: int, name: str, refusals: Refusals,
-                 installed_files: dict[str, str]) -> None:
+                 installed_files: dict[str, str], disk: _core.Disk | None = None) -> None:
         system_calls.name_machine(number, name)
-        self._machine = _core.Machine(launch, seed, number)
+        self._machine = _core.Machine(launch, seed, number, disk)
         self._number, self._refusals, self._installed_files = number, refusals, installed_files
         refusals.note_start(number)
         #: What its next turn takes.
@@ -49,6 +49,18 @@ class SupervisedMachine:
         """Its program has begun to serve, so it can do without what it was refused so far."""
         self._refusals.note_serving(self._number)
 
-    def close(self) -> None:
-        """Kills all that still runs on it."""
-        self._machine.close()
+    def has_input(self) -> bool:
+        """Whether its disk has answered a request."""
+        return self._machine.has_input()
+
+    def write_back(self) -> None:
+        """Makes all that is on its disk durable."""
+        self._machine.write_back()
+
+    def files(self) -> dict[str, tuple[bytes | None, int]]:
+        """What a machine without a simulated disk holds in its place."""
+        return self._machine.files()
+
+    def close(self, loses_power: bool = False) -> str:
+        """Kills all that still runs on it. Returns what a loss of power has taken, in words."""
+        return self._machine.close(loses_power).decode(errors="backslashreplace")

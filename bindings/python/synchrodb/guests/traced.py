@@ -41,7 +41,8 @@ def launch(commands: Sequence[Sequence[Any]], *, environment: Mapping[str, str] 
            files: Mapping[str, tuple[bytes | None, int] | None] = _NOTHING,
            hosts: Mapping[str, str] = _NOTHING, nameserver: str = "",
            namespace_of: int = 0, shared: Sequence[str] = (),
-           cpu_limit: float = 10.0) -> _core.Launch:
+           cpu_limit: float = 10.0, data_folder: str = "",
+           opens_loopback: bool = False) -> _core.Launch:
     """What a machine runs. Nothing of the tester's own environment reaches it.
 
     `files`: by path within `DISK`, the contents and the mode, or None to remove it. A folder's
@@ -52,6 +53,8 @@ def launch(commands: Sequence[Sequence[Any]], *, environment: Mapping[str, str] 
     `shared`: mount points in the user and mount namespace of the process `namespace_of`. Programs
     read and write them at the same paths.
     `cpu_limit`: seconds that a thread may compute without a system call.
+    `data_folder`: a path at which programs also find the folder `data` of the disk.
+    `opens_loopback`: whether other machines reach what listens only at 127.0.0.1.
 
     >>> launch([["echo", "a\\0b"]])
     Traceback (most recent call last):
@@ -76,7 +79,8 @@ def launch(commands: Sequence[Sequence[Any]], *, environment: Mapping[str, str] 
         [*(f"{address} {name}" for name, address in hosts.items()), *nodes], nameserver,
         [_encoded("shared", path) for path in shared], namespace_of,
         [(_encoded("files", path), file[0] if file else None, file[1] if file else None)
-         for path, file in files.items()], cpu_limit, **logged)
+         for path, file in files.items()], cpu_limit, **logged,
+        data_folder=_encoded("data", data_folder), opens_loopback=opens_loopback)
 
 
 def _encoded(argument: str, word: Any) -> bytes:

@@ -11,7 +11,8 @@ plan, the same for the same seed. When it strikes, one of:
 
 Whom it strikes: `targets="leader"`, `"follower"`, `"followers"`, `"random"`, `"minority"`,
 `"majority"` or `"all"`, or a role that a protocol declares, as it is at that moment; or a node's
-name (`"n1"`) or index (0), or several.
+name (`"n1"`) or index (0), or several; or the name of another machine of the test (`"db"`,
+`"client-0"`), or a role (`"process"`, `"service"`, `"machine"`, `"client"`), for one that has it.
 With several Raft groups, leader and followers are those of a group that is drawn
 each time; `"isolate-leader"` and `transfer_leadership` mean group 1. `fault_table()` of the package
 lists every fault with its parameters.
@@ -52,6 +53,7 @@ from .networks import (
     partition,
     reorder,
 )
+from .operators import action, first_boot
 from .processes import (copied_folder, crash, memory_limit, pause, power_outage, restart, slow,
                         unmounted_disk, wipe)
 from .schedule import Schedule
@@ -68,5 +70,5 @@ __all__ = [
     "snapshot", "swarm", "transfer_leadership", "violate_clock_bound", "wipe",
     "wipe_under_old_name", "roll_back_disk", "connection_reset", "connection_stall",
     "unmounted_disk", "app_clock", "app_kill", "app_pause", "app_swarm", "aim", "power_outage",
-    "latencies", "copied_folder",
+    "latencies", "copied_folder", "action", "first_boot",
 ]

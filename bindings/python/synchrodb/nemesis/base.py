@@ -5,7 +5,7 @@ from __future__ import annotations
 import random as _random
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
 from .. import _core
 from ..display.described import described
@@ -25,6 +25,20 @@ class Injection:
     beyond_budget: bool = False
 
 
+class Layout(NamedTuple):
+    """What a test has besides its nodes, at which faults can aim."""
+
+    machines: tuple[_core.PlannedMachine, ...] = ()
+    #: False for an application that never speaks to Redis.
+    has_nodes: bool = True
+    #: The names of the machines that have a data folder.
+    with_data: tuple[str, ...] = ()
+    #: The names of what its operator can do.
+    actions: tuple[str, ...] = ()
+    #: For how long an application's processes run without faults; 0: that is not known.
+    seconds: float = 0
+
+
 @dataclass(frozen=True)
 class Setting:
     """The plan for which a nemesis makes its faults."""
@@ -42,6 +56,7 @@ class Setting:
     # The system's own ways to draw faults; None: those of the simulator's store.
     draw_swarm: Callable[..., Injection] | None = None
     app_strikes: Strikes | None = None
+    layout: Layout = Layout()
 
     def indexes(self, nodes: Iterable[NodeOrName]) -> tuple[int, ...]:
         """The indexes of nodes that are given by name or by index.
@@ -126,7 +141,7 @@ def compile(nemesis: Nemesis | None, *, nodes: int, until: float, time: float, s
             options: dict[str, int] | None = None, processes: int = 1,
             vocabulary: _core.Vocabulary | None = None, has_leader: bool = True,
             first_node: int = 1, draw_swarm: Callable[..., Injection] | None = None,
-            app_strikes: Strikes | None = None) -> Injection:
+            app_strikes: Strikes | None = None, layout: Layout = Layout()) -> Injection:
     """All that a nemesis brings into a plan. Each part draws from a stream of its own, by its
     `repr`, so that one moves no other, wherever in the sum it stands.
 
@@ -139,7 +154,8 @@ def compile(nemesis: Nemesis | None, *, nodes: int, until: float, time: float, s
         budget = min(budget, 1)
     damaged = _random.Random(f"{seed}/damaged").sample(range(nodes), budget)
     setting = Setting(nodes, until, time, seed, dict(options or {}), tuple(sorted(damaged)),
-                      processes, vocabulary, has_leader, first_node, draw_swarm, app_strikes)
+                      processes, vocabulary, has_leader, first_node, draw_swarm, app_strikes,
+                      layout)
     parts = [part.by_index(setting) for part in parts]
     whole = Injection()
     said = [described(part) for part in parts]

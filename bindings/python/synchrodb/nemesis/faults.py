@@ -18,7 +18,7 @@ from .schedule import Schedule, schedule
 #: Faults that strike and are over.
 MOMENTARY = {"bit-rot", "crash", "restart", "wipe-and-rejoin", "leadership-transfer",
              "snapshot-now", "reconfigured-restart", "slot-move", "wiped-under-old-name",
-             "app-kill", "power-outage"}
+             "app-kill", "power-outage", "operator-action"}
 _WHEN = ("every", "at", "random", "lasting", "targets")
 # Their victims stay the same in the whole run, so that the fault budget holds.
 _DAMAGING = {"bit-rot", "misdirected-write", "wipe-and-rejoin"}
@@ -58,7 +58,8 @@ class Fault(Nemesis):
     def by_index(self, setting: Setting) -> Fault:
         targets = setting.indexes(self.targets) if isinstance(self.targets, tuple) else self.targets
         return replace(self, targets=targets, parameters=tuple(
-            (name, *setting.indexes([value])) for name, value in self.parameters))
+            (name, _process_index(value, setting) if name == "process"
+             else setting.indexes([value])[0]) for name, value in self.parameters))
 
     def inject(self, setting, rng):
         return self.by_index(setting)._injection(setting, rng)
@@ -107,6 +108,13 @@ class Fault(Nemesis):
         if self.targets is not None:
             said.append(f"targets={self.targets!r}")
         return f"fault({', '.join(said)})"
+
+
+def _process_index(process: int | str, setting: Setting) -> int:
+    names = [each.name for each in setting.layout.machines[:setting.processes]]
+    if isinstance(process, str) and process not in names:
+        refuse("process", f"{process!r} is none of {', '.join(names) or 'the processes of an App'}")
+    return names.index(process) if isinstance(process, str) else process
 
 
 def _check_split(name: str, targets: tuple[int, ...], nodes: int) -> None:
@@ -177,6 +185,8 @@ def fault(name: str, *, every: Seconds | None = None, at: Moments | None = None,
     table = rows_by_name()
     if name not in table:
         refuse("name", f"unknown fault {name!r}{nearest(name, table)}")
+    if name == "operator-action":
+        refuse("name", f"{name} needs the name of an action: use nemesis.action(…)")
     if name in ("buggify", "knobs"):
         refuse("name", f"{name} is not a timed fault: use nemesis.{name}()")
     for argument, value in zip(_WHEN, (every, at, random, lasting, targets), strict=True):
@@ -191,7 +201,8 @@ def fault(name: str, *, every: Seconds | None = None, at: Moments | None = None,
         if parameter not in known:
             of = f"has {', '.join(known).replace('-', '_')}" if known else "has none"
             raise TypeError(f"{key}: {name} has no such parameter; it {of}")
-        if parameter != "peer" or not is_node_name(value):
+        if not (parameter == "peer" and is_node_name(value)
+                or parameter == "process" and isinstance(value, str)):
             _check_number(key, value, known[parameter]["low"], known[parameter]["high"])
         taken.append((parameter, value))
     if lasting is not None and name in MOMENTARY:

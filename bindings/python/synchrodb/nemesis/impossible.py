@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from .. import _core
 from ..display.described import described
 from .aiming import Aimed
-from .arguments import refuse
+from .arguments import TARGETS, refuse
 from .base import Nemesis, Setting
 from .faults import Fault, rows_by_name
 from .schedule import left_out
@@ -77,6 +77,8 @@ def _family(name: str) -> str:
 
 
 def _too_few_nodes(fault: Fault, nodes: int) -> str:
+    if isinstance(fault.targets, str) and fault.targets not in TARGETS:
+        return ""  # the plan knows the roles and the other machines
     least = _LEAST_NODES.get(fault.name, 1)
     if fault.name == "partition-majority-minority" and fault.targets is not None:
         least = 2  # its targets are one side

@@ -16,6 +16,7 @@ from ..forms import faults_named
 from .arguments import refuse
 from .base import Injection, Setting
 from .faults import MOMENTARY, rows_by_name
+from .operators import ACTION, drawn_actions
 
 #: After these, a server that refuses to run is right to do so.
 DAMAGING = ("bit-rot", "misdirected-write", "lying-sync", "sync-failure", "disk-error", "disk-full")
@@ -90,7 +91,8 @@ def swarm_for_programs(families: Sequence[str], beyond_budget: bool, setting: Se
                        rng: random.Random) -> Injection:
     """What `swarm(*families)` injects into a test that has a `system`."""
     permitted = _permitted(families, beyond_budget, setting)
-    if families and not permitted and tuple(families) != ("none",):
+    acts = bool(setting.layout.actions) and (not families or ACTION in faults_named(families))
+    if families and not (permitted or acts) and tuple(families) != ("none",):
         refuse("nemesis", f"no fault of {', '.join(families)} can strike this system")
     faults = _outages(_some([name for name in permitted if name in _OUTAGES], rng), setting, rng)
     background = _some([name for name in permitted if name in _BACKGROUND], rng)
@@ -101,6 +103,8 @@ def swarm_for_programs(families: Sequence[str], beyond_budget: bool, setting: Se
                for name in _CRASH_MODEL if name in permitted and rng.random() < 0.25]
     if "power-outage" in permitted and (not faults or rng.random() < 0.25):
         faults.append(_core.FaultAction(fault="power-outage", on="faulty-phase-ends"))
+    while acts and not (faults := faults + drawn_actions(setting, setting.until * 0.95, rng)):
+        pass
     stops_clock = any(action.fault == "pause-clock-stopped" for action in faults)
     return Injection(faults, beyond_budget=beyond_budget or stops_clock)
 

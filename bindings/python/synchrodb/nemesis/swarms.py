@@ -95,7 +95,10 @@ def swarm(*families: str, beyond_budget: bool = False) -> Nemesis:
     >>> swarm("network", "process")
     Swarm(families=('network', 'process'), beyond_budget=False, code_only=False)
     """
-    return Swarm(_core.PlanShape(faults=families).faults, beyond_budget)
+    # Only a system has an operator's actions, so the store's shape would refuse their word.
+    words = _core.fault_words(families)
+    _core.PlanShape(faults=[word for word in words if not word.startswith("operator")])
+    return Swarm(words, beyond_budget)
 
 
 def drawn_from(faults: str | Sequence[str], draw: Callable[..., Nemesis] = swarm) -> Nemesis | None:

@@ -466,7 +466,7 @@ class RunRecord:
     def fault_kinds(self) -> Mapping[str, str]:
         """The faults that its system can have, each with the kind by which `tested` names it."""
         saved = self.saved_fault_kinds
-        return self._first_backend.fault_kinds() if saved is None else saved
+        return self._first_backend.fault_kinds(self.plan) if saved is None else saved
 
     @property
     def tested(self) -> str:

@@ -15,7 +15,8 @@ _MAX_WIDTH = 200
 _WORDS = {"started": "starts", "stopping": "gets SIGTERM", "stopped": "is stopped",
           "exited": "exits: {}",
           "exited-on-disk-fault": "exits after an error of its disk: {}",
-          "refused": "is refused the system call {}", "gave-up": "is given up: {}"}
+          "refused": "is refused the system call {}", "gave-up": "is given up: {}",
+          "power-lost": "loses with its power: {}", "said": "is asked by {}"}
 
 _STYLE = """
 .sdb-system{font:14px/1.45 system-ui,sans-serif;color:#1b1b1b;background:#fff}
@@ -46,8 +47,9 @@ class SystemExplanation:
         self.detail: str = run.detail
         self.reproduce: str = run.reproduce
         self.rows = rows_of(run)
-        self._nodes = 0 if run.plan is None else run.plan.nodes
-        self._excerpt = excerpt(self.rows)
+        self._nodes = max((0 if run.plan is None else run.plan.nodes,
+                           *(row.node for row in self.rows)))
+        self._excerpt = excerpt(self.rows, 1 if run.plan is None else run.plan.workload.clients)
 
     @property
     def _headline(self) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import bisect
 import re
 from collections import Counter
 from collections.abc import Iterator
@@ -13,7 +14,7 @@ from ..records.record import RunRecord
 _MAX_LOG_LINES = 80
 _MAX_OPERATIONS = 12
 _MAX_OTHER_ROWS = 60
-_MAX_VALUE = 80
+_MAX_SAID, _MAX_VALUE = 2, 80
 #: A node's lines that are closer together than this belong to one burst, in nanoseconds.
 _BURST = 50_000_000
 _LEAD_IN = 10**9
@@ -33,6 +34,9 @@ class Row(NamedTuple):
     kind: str
     text: str
     accused: bool = False
+    #: Of an operation.
+    begin: int = 0
+    process: int = 0
 
     @property
     def is_operation(self) -> bool:
@@ -55,13 +59,16 @@ def _operations(run: RunRecord) -> Iterator[Row]:
     table = run.history.operations
     columns = (table[name].tolist() for name in ("invoke_time", "complete_time", "process", "type",
                                                  "f", "key", "value", "result"))
+    asked_nodes = run.details.asked_nodes or {}
     for position, (begin, end, process, kind, *asked, result) in enumerate(zip(*columns)):
         question = " ".join(_brief(part) for part in asked if part is not None)
         answer = "" if result is None or result == asked[-1] else f" {_brief(result)}"
         outcome = {"ok": "ok", "fail": "failed"}.get(kind, "unknown")
         took = f", begun at {begin / 1e9:.3f} s" if end - begin > _BURST else ""
+        node = f" (at n{asked_nodes[process, end]})" if (process, end) in asked_nodes else ""
         yield Row(max(begin, end), 0, kind if kind in ("ok", "fail") else "info",
-                  f"process {process}: {question} -> {outcome}{answer}{took}", position in accused)
+                  f"process {process}: {question} -> {outcome}{answer}{took}{node}",
+                  position in accused, begin, process)
 
 
 def _brief(value: object) -> str:
@@ -69,11 +76,12 @@ def _brief(value: object) -> str:
     return text if len(text) <= _MAX_VALUE else f"{text[:_MAX_VALUE - 1]}…"
 
 
-def excerpt(rows: list[Row]) -> list[Row | str]:
+def excerpt(rows: list[Row], clients: int = 1) -> list[Row | str]:
     """The rows that tell how the anomaly came about, and between them what is left out, in words.
 
     These are the faults and what became of the nodes, the accused operations, and the news in the
-    logs from the fault before the anomaly until the anomaly shows.
+    logs from the fault before the anomaly until the anomaly shows. An accused operation comes with
+    what its client has said, which is one of so many `clients`.
     """
     accused = [at for at, row in enumerate(rows) if row.accused]
     last = accused[-1] if accused else len(rows) - 1
@@ -81,9 +89,10 @@ def excerpt(rows: list[Row]) -> list[Row | str]:
     faults = [row.time for row in rows[:first] if row.kind == "fault"]
     begin = min(faults[-2:], default=rows[first].time - _LEAD_IN) if rows else 0
     others = [at for at, row in enumerate(rows[:last + 1])
-              if row.kind != "output" and not row.is_operation]
-    shown = {*_ends(accused, _MAX_OPERATIONS // 2), *others[-_MAX_OTHER_ROWS:],
-             *_news(rows, begin, last)}
+              if row.kind not in ("output", "said") and not row.is_operation]
+    operations = _ends(accused, _MAX_OPERATIONS // 2)
+    shown = {*operations, *others[-_MAX_OTHER_ROWS:], *_news(rows, begin, last),
+             *(at for each in operations for at in _said_in(rows, each, clients)[-_MAX_SAID:])}
     told: list[Row | str] = []
     skipped: list[Row] = []
     previous = 0
@@ -98,6 +107,14 @@ def excerpt(rows: list[Row]) -> list[Row | str]:
         told.append(row)
         previous = row.time
     return told
+
+
+def _said_in(rows: list[Row], position: int, clients: int) -> list[int]:
+    """The positions of the requests that a client has made for an operation."""
+    operation = rows[position]
+    first = bisect.bisect_right(rows, operation.begin, key=lambda row: row.time)
+    return [at for at in range(first, position) if operation.is_operation and rows[at].kind == "said"
+            and rows[at].text.startswith(f"client-{operation.process % clients}: ")]
 
 
 def _ends(positions: list[int], count: int) -> list[int]:

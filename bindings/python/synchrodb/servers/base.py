@@ -6,6 +6,7 @@ SynchroDB's `LocalCluster`, the clusters of `synchrodb.systems` and a user's own
 from __future__ import annotations
 
 import atexit
+import contextlib
 import copy
 import functools
 import numbers
@@ -25,15 +26,15 @@ from ..forms import NodeOrName
 from ..guests.supervisor import Supervised
 from ..workloads.base import read
 from . import clock_shift
+from .actions import SPARES, Operated
 from .arguments import Arguments
 from .defaults import ClusterTest
 from .errors import no_answer, reason
 from .external_faults import ExternalFaults
 from .keyspace import Keyspace
 from .machine import Machine
-from .native_drivers import ADVICE
 from .node import ProxiedNode
-from .node_group import NodeGroup, check_alive, port_error
+from .node_group import check_alive, port_error
 from .ports import is_taken
 from .processes import wait_until
 from .proxy import Proxy
@@ -45,6 +46,8 @@ from .server import ClusterError
 #: A timeout, not a measure: a busy machine is no failure.
 START_SECONDS = 60.0
 _MAX_NODES = 15
+#: Seconds that `form` waits for the ports which a ready node need not open.
+_PORT_PATIENCE = 10.0
 #: With `port`, each further port of a node is this much higher.
 _PORT_STEP = 100
 #: The first port of node 1 in the simulator, without `port`.
@@ -54,7 +57,7 @@ _Self = TypeVar("_Self", bound="Cluster")
 _open: weakref.WeakSet[Cluster] = weakref.WeakSet()
 
 
-class Cluster(NodeGroup):
+class Cluster(Operated):
     """Servers for `Test.on`, which runs them on this machine, and for `Test.simulate(system=…)`,
     which runs a copy of this object on simulated machines. Subclass it for a system of your own.
 
@@ -65,9 +68,9 @@ class Cluster(NodeGroup):
     free ports. `timeout`: seconds for the cluster to start, for a server to stop, and for the
     cluster to recover after the faults.
 
-    A subclass must define `command`, and may define `ready`, `form`, `client`, `leader_seen_by`,
-    `settled` and `environment`. Nodes are named by their ids, from 1. No process outlives the
-    program, however that ends.
+    A subclass must define `command`, and may define `prepare`, `ready`, `form`, `client`,
+    `leader_seen_by`, `settled`, `environment`, and actions (`synchrodb.action`). Nodes are named
+    by their ids, from 1. No process outlives the program, however that ends.
 
     >>> import sys
     >>> class Web(Cluster):
@@ -149,6 +152,10 @@ class Cluster(NodeGroup):
         self.nodes: dict[int, Any] = {}
         #: Nodes that left for good.
         self.gone: dict[int, Any] = {}
+        #: Nodes that `add_node` may add.
+        self.spares: dict[int, Any] = {}
+        #: The ids of the nodes that were stopped on purpose, and have not been started again.
+        self.stopped: set[int] = set()
         #: The ids of the nodes that have not come back after a test damaged their disks.
         self.lost: set[int] = set()
         #: Whether it was started and not closed.
@@ -175,12 +182,17 @@ class Cluster(NodeGroup):
         """
         raise NotImplementedError(f"{type(self).__name__} must define command(node)")
 
+    def prepare(self, node: Any) -> Sequence[Any] | None:
+        """A command that makes a node's first files in `node.folder` and ends, such as `initdb`.
+        It reaches no other node. The simulator runs it once, and keeps its files for all seeds."""
+        return None
+
     def environment(self, node: Any) -> Mapping[str, str]:
         """More environment variables for a node's server."""
         return {}
 
     def form(self) -> None:
-        """Joins new servers into a cluster. Called once, when all their ports are open."""
+        """Joins new servers into a cluster. Called once, when their ports are open."""
 
     def ready(self, node: Any) -> bool:
         """Whether a node serves clients. An `OSError` means no. Default: its ports are open."""
@@ -245,12 +257,13 @@ class Cluster(NodeGroup):
 
     def _found(self, nodes: int) -> None:
         """Makes the nodes; none of them runs yet."""
-        self.nodes = {}
-        for index in range(nodes):
+        self.nodes, self.spares = {}, {}
+        for index in range(nodes + SPARES * bool(self.action_names())):
             ports = None if self._port is None else {
                 name: self._port + index + _PORT_STEP * each
                 for each, name in enumerate(self.ports)}
-            self.nodes[index + 1] = ProxiedNode(self, index + 1, ports)
+            group = self.nodes if index < nodes else self.spares
+            group[index + 1] = ProxiedNode(self, index + 1, ports)
 
     def adapt_to(self, nodes: int) -> None:
         """Gives a cluster whose number of nodes was left open this many, before its first start.
@@ -298,7 +311,8 @@ class Cluster(NodeGroup):
         self._check_size(nodes)
         made = object.__new__(type(self))
         vars(made).update(vars(self), simulated=simulated)
-        vars(made).pop("folder", None)
+        for own in ("folder", "_supervised"):
+            vars(made).pop(own, None)
         if simulated and self._port is None:
             made._port = _SIMULATED_PORT
         made._reset(nodes)
@@ -312,7 +326,7 @@ class Cluster(NodeGroup):
     def move_to_machines(self, folder: Path, machines: Mapping[int, Machine]) -> None:
         """Puts each node on the simulated machine of its id. `folder` stands for their disks."""
         self.folder = folder
-        for node_id, node in self.nodes.items():
+        for node_id, node in {**self.nodes, **self.spares}.items():
             node.move_to(machines[node_id])
 
     # ---- Starting and stopping.
@@ -366,9 +380,7 @@ class Cluster(NodeGroup):
         >>> commands[0][2], environment
         ('http.server', {})
         """
-        for node in self.nodes.values():
-            self._wait_alive(node.accepts, f"n{node.id} listens at "
-                             + " and ".join(map(node.listening, self.ports)))
+        self._await_ports(new)
         if new:
             try:
                 self.form()
@@ -377,14 +389,31 @@ class Cluster(NodeGroup):
         self.wait_until_serving(*self.nodes)
         self.wait_until_settled()
 
+    def _await_ports(self, new: bool) -> None:
+        """Some servers open a port only while they lead, so a class with a `ready` of its own needs
+        only the first. Its `form` may use the others, and so waits a little for them."""
+        kind, nodes = type(self), self.nodes.values()
+        needed = self.ports if kind.ready is Cluster.ready else self.ports[:1]
+        for node in nodes:
+            self._wait_alive(functools.partial(node.accepts, needed), f"n{node.id} listens at "
+                             + " and ".join(map(node.listening, needed)))
+        if new and needed != self.ports and kind.form is not Cluster.form:
+            with contextlib.suppress(TimeoutError):
+                wait_until(lambda: all(node.accepts() for node in nodes),
+                           min(_PORT_PATIENCE, self.timeout / 2), "all ports are open")
+
     def _open_proxy(self) -> None:
-        self._proxy = Proxy(lambda: {node.id: node.process.pids for node in self.nodes.values()})
+        self._proxy = Proxy(
+            lambda: {node.id: node.process.pids for node in list(self.nodes.values())})
         for node in self.nodes.values():
-            for name, port in node.ports.items():
-                try:
-                    self._proxy.listen(node.id, port)
-                except OSError as error:
-                    raise port_error(node, name, os.strerror(error.errno)) from None
+            self._open_ports(node)
+
+    def _open_ports(self, node: Any) -> None:
+        for name, port in () if self.simulated else node.ports.items():
+            try:
+                self._network().listen(node.id, port)
+            except OSError as error:
+                raise port_error(node, name, os.strerror(error.errno)) from None
 
     def close(self, keep: bool = False) -> None:
         """Ends all processes at once; removes the folder unless it is to be kept."""
@@ -402,11 +431,15 @@ class Cluster(NodeGroup):
 
     def launch(self, node_id: NodeOrName) -> None:
         """Starts a node's process and does not wait."""
-        self._launch(self._node(node_id))
+        node = self._node(node_id)
+        if self.simulated:
+            self._check_can_launch(node)
+            node.process.start()
+        else:
+            self._launch(node)
+        self.stopped.discard(node.id)
 
     def _check_can_launch(self, node: Any) -> None:
-        if self.simulated:
-            Machine.refuse()
         if node.alive:
             raise ClusterError(f"n{node.id} runs already")
 
@@ -416,6 +449,8 @@ class Cluster(NodeGroup):
         for name, port in node.ports.items():
             if is_taken(port, node.host):  # the other program would answer for the node
                 raise port_error(node, name, "Address already in use")
+        if not node.folder.exists():
+            self._prepare_folder(node)
         commands, environment = self.prepare_start(node)
         if self._clock_library is not None:
             environment.update(clock_shift.environment(self._clock_library, node.folder))
@@ -427,19 +462,45 @@ class Cluster(NodeGroup):
             raise ClusterError(f"n{node.id} cannot start: {error}") from None
         node.paused = False
 
+    def _prepare_folder(self, node: Any) -> None:
+        if commands := self.preparing_commands(node):
+            process = Supervised(commands, node.folder, self.environment(node))
+            try:
+                process.start()
+                code = process.wait(None)
+            except OSError as error:
+                raise ClusterError(f"prepare: n{node.id} cannot run its command: {error}") from None
+            finally:
+                process.kill()
+            if code:
+                raise ClusterError(f"prepare: the command of n{node.id} has ended with status "
+                                   f"{code}\n{self.tails()}")
+
+    def preparing_commands(self, node: Any) -> Sequence[Sequence[Any]]:
+        """Makes a node's folders. Returns what `prepare` says, as a list of commands."""
+        node.data.mkdir(mode=0o700, parents=True, exist_ok=True)
+        words = self.prepare(node)
+        if isinstance(words, (list, tuple)) and words and isinstance(words[0], (list, tuple)):
+            raise TypeError(f"{type(self).__name__}.prepare returned several commands; join them "
+                            "in one, as sh -c does")
+        return [] if words is None else self._commands("prepare", words)
+
     def prepare_start(self, node: Any) -> tuple[Sequence[Sequence[Any]], dict[str, str]]:
         """Makes a node's folders. Returns its commands, and their environment variables."""
         node.data.mkdir(mode=0o700, parents=True, exist_ok=True)
         environment = dict(self.environment(node))
-        words = self.command(node)
+        return self._commands("command", self.command(node)), environment
+
+    def _commands(self, method: str, words: Any) -> Sequence[Sequence[Any]]:
         if not isinstance(words, (list, tuple)) or not words:
-            raise TypeError(f"{type(self).__name__}.command returned {words!r}; it must return a "
+            raise TypeError(f"{type(self).__name__}.{method} returned {words!r}; it must return a "
                             "list of words, or a list of such lists")
-        return (words if isinstance(words[0], (list, tuple)) else [words]), environment
+        return words if isinstance(words[0], (list, tuple)) else [words]
 
     def kill(self, *node_ids: NodeOrName) -> None:
         """kill -9, of all of them before any is waited for."""
         for node_id in node_ids:
+            self.stopped.add(self._node(node_id).id)
             self._node(node_id).process.send(signal.SIGKILL)
         for node_id in node_ids:
             self._node(node_id).process.kill()
@@ -447,6 +508,7 @@ class Cluster(NodeGroup):
     def terminate(self, *node_ids: NodeOrName) -> None:
         """SIGTERM, to all of them before any is waited for."""
         for node_id in node_ids:
+            self.stopped.add(self._node(node_id).id)
             self._node(node_id).process.send(signal.SIGTERM)
         for node_id in node_ids:
             self._node(node_id).process.wait(self.timeout)
@@ -519,8 +581,6 @@ class Cluster(NodeGroup):
         try:
             return wait_until(holds, self.timeout if seconds is None else seconds, what)
         except TimeoutError as error:
-            if self.simulated and what.endswith("is ready"):
-                last_error += f" ({ADVICE})"
             raise ClusterError(f"{error}{last_error}\n{self.tails()}") from None
 
     # ---- Faults.

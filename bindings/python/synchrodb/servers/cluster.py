@@ -172,6 +172,8 @@ class LocalCluster(Cluster):
             self.wait_for_slots()
 
     def _launch(self, node: Node) -> None:
+        if self.simulated:
+            node.process.refuse()
         self._check_can_launch(node)
         # The server refuses it too, but whoever has the port would answer for it until then.
         for kind, port in (("port", node.port), ("RPC port", node.rpc_port),

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Mapping
 from typing import Any
 
 from .. import _core
+from ..display.text import whole_log
 
 #: What client libraries raise for a broken connection besides `OSError`, by module.
 _OF_LIBRARIES = {"http.client": ("HTTPException",),
@@ -61,3 +63,13 @@ def last_words(output: str, exit_code: int | None) -> str:
     if exit_code != 0:
         return said
     return f"{said.rstrip()}\na server must stay in the foreground, and not daemonize"
+
+
+def whole_logs(logs: Mapping[str, str]) -> str:
+    r"""The logs of servers that have not started, by their names.
+
+    >>> print(whole_logs({"n1": "no such option\n", "n2": ""}))
+    -- n1:
+      no such option
+    """
+    return "\n".join(f"-- {name}:\n{whole_log(log)}" for name, log in logs.items() if log)

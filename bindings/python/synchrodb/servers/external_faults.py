@@ -8,7 +8,7 @@ from .. import _core
 from .real_faults import SUPPORTED, Stroke
 from .sockets import can_find_sockets
 
-_SIGNALS = ("crash", "restart", "pause-clock-running")
+_WITHOUT_PROXY = ("crash", "restart", "pause-clock-running", "operator-action")
 _NO_LOSS = "a TCP stream cannot lose some of its messages"
 
 _proxy_works = functools.cache(can_find_sockets)
@@ -50,4 +50,4 @@ class ExternalFaults:
             return "" if _proxy_works() else "this kernel does not answer sock_diag(7)"
         if fault.startswith("clock-"):
             return self.no_clock
-        return "" if fault in _SIGNALS else "needs the simulator or a LocalCluster"
+        return "" if fault in _WITHOUT_PROXY else "needs the simulator or a LocalCluster"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections import Counter
 from collections.abc import Callable, Container, Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
 from .. import _core
 from ..verdict import Finding, excused, remark
@@ -13,10 +13,37 @@ from .base import Cluster
 from .errors import last_words, no_answer, reason
 from .server import ClusterError
 
-_POLL_SECONDS = 0.05
+POLL_SECONDS = 0.05
 _LAST_LINES = 12
 #: A node that exits so often after the faults is not waited for any longer.
 _MAX_EXITS = 3
+
+
+class Survey(NamedTuple):
+    """What a cluster's nodes have answered when each was asked once."""
+
+    has_recovered: bool
+    unready: list[int]
+    last_error: str
+
+
+def survey(cluster: Cluster, absent: Container[int] = ()) -> Survey:
+    """Asks whether each node is ready, and then whether the cluster has settled."""
+    last_error = ""
+
+    def holds(condition: Callable[..., Any], *arguments: Any) -> bool:
+        nonlocal last_error
+        try:
+            return bool(condition(*arguments))
+        except no_answer(cluster) + (ClusterError,) as error:
+            last_error = f"; the last error: {reason(error)}"
+            return False
+
+    unready = [node.id for node in list(cluster.nodes.values())
+               if node.id not in absent and node.id not in cluster.lost
+               and not (node.alive and holds(cluster.ready, node))]
+    has_recovered = not unready and (not cluster.running() or holds(cluster.settled))
+    return Survey(has_recovered, unready, last_error)
 
 
 class Health:
@@ -66,7 +93,7 @@ class Health:
 
     def tail(self, node_id: int) -> str:
         """The end of a node's log."""
-        node = self._cluster.nodes[node_id]
+        node = {**self._cluster.gone, **self._cluster.nodes}[node_id]
         lines = [f"  {line[:1000]}" for line in node.log().splitlines()[-_LAST_LINES:]]
         return last_words("\n".join(lines), node.exit_code)
 
@@ -75,20 +102,27 @@ class Health:
     def await_recovery(self, absent: Container[int] = ()) -> None:
         """Waits, for the cluster's timeout at most, until each node is ready or lost and the
         cluster has settled. `absent`: the nodes that nobody expects back."""
-        cluster = self._cluster
-        exits = self._exits = self._exits or Counter()
-        deadline = time.monotonic() + cluster.timeout
-        waiting = [node for node in cluster.nodes.values() if node.id not in absent]
+        deadline = time.monotonic() + self._cluster.timeout
+        self.begin_recovery()
         while self.ending is None and not self._is_over:
-            failing = [node.id for node in waiting if exits[node.id] >= _MAX_EXITS]
-            unready = [node.id for node in waiting if node.id not in cluster.lost and not (
-                node.alive and self._holds(cluster.ready, node))]
-            if not unready and (not cluster.running() or self._holds(cluster.settled)):
+            if self.is_decided(survey(self._cluster, absent), time.monotonic() >= deadline):
                 return
-            if time.monotonic() >= deadline or unready and set(unready) <= set(failing):
-                self._give_up(unready)
-                return
-            time.sleep(_POLL_SECONDS)
+            time.sleep(POLL_SECONDS)
+
+    def begin_recovery(self) -> None:
+        """From now on a node that keeps exiting is not waited for."""
+        self._exits = self._exits or Counter()
+
+    def is_decided(self, found: Survey, is_late: bool) -> bool:
+        """Whether the cluster has recovered, or is given up."""
+        self._last_error = found.last_error or self._last_error
+        if found.has_recovered:
+            return True
+        exits = self._exits or Counter()
+        if is_late or found.unready and all(exits[each] >= _MAX_EXITS for each in found.unready):
+            self._give_up(found.unready)
+            return True
+        return False
 
     @property
     def has_no_node_left(self) -> bool:
@@ -98,13 +132,6 @@ class Health:
     def stop_waiting(self) -> None:
         """Ends `await_recovery` in another thread, since the run is over."""
         self._is_over = True
-
-    def _holds(self, condition: Callable[..., Any], *arguments: Any) -> bool:
-        try:
-            return bool(condition(*arguments))
-        except no_answer(self._cluster) + (ClusterError,) as error:
-            self._last_error = f"; the last error: {reason(error)}"
-            return False
 
     def _give_up(self, unready: list[int]) -> None:
         cluster = self._cluster

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import signal
 from collections import deque
-from typing import NamedTuple, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from .. import _core
 
@@ -17,8 +17,9 @@ class MachineEvent(NamedTuple):
     """Something that happened to the servers of a simulated run.
 
     `time`: nanoseconds of the run. `node`: an id; 0: several or none. `kind`: `"output"` (a line of
-    the log), `"fault"`, `"leader"`, `"phase"`, or what became of the node's programs: `"started"`,
-    `"stopping"`, `"stopped"`, `"exited"`, `"exited-on-disk-fault"`, `"refused"` or `"gave-up"`.
+    the log), `"fault"`, `"leader"`, `"phase"`, `"said"` (between a client and the node), `"power-lost"`
+    (what that took), or what became of the node's programs: `"started"`, `"stopping"`, `"stopped"`,
+    `"exited"`, `"exited-on-disk-fault"`, `"refused"` or `"gave-up"`.
     """
 
     time: int
@@ -31,7 +32,9 @@ class Machine:
     """Takes the place of a node's process. The simulator starts and stops it."""
 
     def __init__(self, node_id: int) -> None:
-        self.host = f"127.1.0.{node_id}"
+        self.id, self.host = node_id, f"127.1.0.{node_id}"
+        #: How often its programs have started.
+        self.lives = 0
         self.running = False
         #: As of a process: None while its programs run, and -9 after a fault has stopped them.
         self.exit_code: int | None = None
@@ -52,7 +55,7 @@ class Machine:
         """Takes the news that its programs have started or ended."""
         self.running = event.kind == "started"
         if self.running:
-            self.exit_code = None
+            self.exit_code, self.lives = None, self.lives + 1
         elif said := re.search(r"(status|signal) (\d+)$", event.text):
             self.exit_code = int(said[2]) if said[1] == "status" else -int(said[2])
         else:
@@ -62,10 +65,15 @@ class Machine:
         """What its programs wrote, in all its lives."""
         return "".join(f"{event.text}\n" for event in self.output)
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        """An agent gets its state from the tester, and asks for its log."""
+        return Machine, (self.id,)
+
     @staticmethod
     def refuse(*_: object) -> NoReturn:
         """A run suffers only the faults of its plan."""
-        raise _core.Unsupported("system: in the simulator only the nemesis starts and stops nodes "
-                                "and changes their links; the cluster's own methods cannot")
+        raise _core.Unsupported("system: in the simulator only the nemesis changes links and pauses "
+                                "nodes, and only the nemesis and a cluster's actions start and "
+                                "stop them")
 
-    send = kill = wait = refuse
+    start = send = kill = wait = wipe = refuse

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import socket
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -133,11 +134,11 @@ class ProxiedNode(BaseNode):
         """host:port at which other nodes must reach it."""
         return f"{self.advertised_host}:{self.ports[name]}"
 
-    def accepts(self) -> bool:
-        """Whether all its ports accept connections."""
+    def accepts(self, names: Iterable[str] | None = None) -> bool:
+        """Whether these of its ports accept connections; by default, all."""
         try:
-            for port in self.ports.values():
-                socket.create_connection((self.host, port), timeout=1).close()
+            for name in self.ports if names is None else names:
+                socket.create_connection((self.host, self.ports[name]), timeout=1).close()
         except OSError:
             return False
         return True

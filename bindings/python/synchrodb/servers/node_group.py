@@ -7,8 +7,9 @@ from typing import Any
 
 from .. import _core
 from ..display.passwords import command_line, without_passwords
+from ..display.text import whole_log
 from ..forms import NodeOrName, id_of
-from .errors import last_words
+from .errors import last_words, whole_logs
 from .node import BaseNode, ProxiedNode
 from .processes import wait_until
 from .server import ClusterError
@@ -20,6 +21,7 @@ class NodeGroup:
     nodes: dict[int, Any]
     lost: set[int]
     timeout: float
+    _starting: bool
 
     # ---- What the nodes say.
 
@@ -81,7 +83,10 @@ class NodeGroup:
             raise ClusterError(f"{error}\n{self.tails()}") from None
 
     def tails(self, lines: int = 12) -> str:
-        """The last lines of every log."""
+        """The last lines of every log; while the cluster starts, all of them."""
+        if self._starting:
+            return without_passwords(whole_logs(
+                {f"n{node.id}": node.log() for node in self.nodes.values()}))
         return "\n".join(
             f"-- n{node.id} ({'alive' if node.alive else node.exit_code}):\n"
             + "\n".join(line[:1000] for line in node.log().splitlines()[-lines:])
@@ -135,7 +140,7 @@ class NodeGroup:
 def check_alive(node: BaseNode) -> None:
     """Raises for a node that has ended, with its command and its last words."""
     if not node.alive:
-        log = without_passwords(node.log()[-2000:])
+        log = without_passwords(whole_log(node.log()))
         raise ClusterError(f"n{node.id} ended with {node.exit_code}: "
                            f"{command_line(node.process.command)}\n"
                            f"{last_words(log, node.exit_code)}")

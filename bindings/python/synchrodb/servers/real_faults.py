@@ -55,7 +55,7 @@ SUPPORTED = {
     "sync-failure": "syncs fail, which ends the server; it starts again when that is over",
     "disk-full": "no space is left, which ends the server; it starts again when that is over",
     "crash": "kill -9, which is a power failure", "restart": "SIGTERM",
-    "pause-clock-running": "SIGSTOP",
+    "pause-clock-running": "SIGSTOP", "operator-action": "the cluster's own method",
     "wipe-and-rejoin": "the data is gone, the node leaves, and a new one joins",
     "membership-change": "a node is added or removed",
     "leadership-transfer": "the leader is asked to hand over",

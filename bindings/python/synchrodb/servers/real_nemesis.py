@@ -22,6 +22,7 @@ from ..nemesis import MOMENTARY
 from ..nemesis.programs import DAMAGING
 from ..workloads.base import ErrorReply
 from .base import Cluster
+from .errors import no_answer
 from .health import Health
 from .keyspace import SLOTS
 from .real_faults import (
@@ -36,7 +37,7 @@ from .real_faults import (
     wanted_disk,
     wanted_link,
 )
-from .server import named
+from .server import ClusterError, named
 
 
 class RealNemesis:
@@ -59,6 +60,7 @@ class RealNemesis:
         self._timers: list[tuple[float, int, Callable[[], None]]] = []
         self._lock = threading.RLock()
         self._life = threading.Lock()  # of what is down, and whether by our will
+        self._acting, self._is_acting = threading.Lock(), False
         self._wake = threading.Event()
         self._ended = False
         self._healing = False
@@ -222,8 +224,9 @@ class RealNemesis:
     def ended_by_themselves(self) -> list[Any]:
         """The nodes that are down, and not by our will."""
         with self._life:
+            willed = self.down | self.absent | (self._cluster.stopped if self._is_acting else set())
             return [node for node in list(self._cluster.nodes.values())
-                    if not node.alive and node.id not in self.down | self.absent]
+                    if not node.alive and node.id not in willed]
 
     def start_again(self, node_id: int) -> None:
         """Starts a server that has ended by itself a second later, as a service manager would."""
@@ -264,7 +267,7 @@ class RealNemesis:
         if fault.startswith("partition-"):
             return self._partition(stroke)
         orders = {"leadership-transfer": self._transfer, "slot-move": self._move_slots,
-                  "membership-change": self._change_membership}
+                  "membership-change": self._change_membership, "operator-action": self._act}
         if fault in orders:
             self._order(orders[fault], stroke, counted=True)
             return False
@@ -409,6 +412,27 @@ class RealNemesis:
                 self._note("refused", f"{stroke.action.fault}: {error}", -1)
 
         self._orders.append(self._operator.submit(carry_out))
+
+    def _act(self, stroke: Stroke) -> bool:
+        """The user's actions run one at a time. A node that one leaves stopped starts again when
+        the faults end."""
+        cluster = self._cluster
+        with self._acting:
+            self._is_acting = True
+            try:
+                for node_id in cluster.nodes.keys() & stroke.victims:
+                    self._note("action", stroke.action.action, node_id - 1)
+                    getattr(cluster, stroke.action.action)(cluster.nodes[node_id])
+            except (*no_answer(cluster), ClusterError) as error:
+                self._note("refused", f"{stroke.action.action}: {error}".partition("\n")[0], -1)
+                return False
+            except Exception as error:  # noqa: BLE001 (raised where the run is)
+                self.failure = error
+            finally:
+                with self._life:
+                    self.down |= cluster.stopped & cluster.nodes.keys() - self.absent
+                    self._is_acting = False
+        return True
 
     def _transfer(self, stroke: Stroke) -> bool:
         leader = self._cluster.leader_or_none()

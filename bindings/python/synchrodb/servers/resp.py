@@ -10,12 +10,14 @@
 
 from __future__ import annotations
 
+import importlib
 from collections.abc import Iterable
-from typing import Any, NamedTuple
+from typing import Any, ClassVar, NamedTuple
 
 from .. import _core
 from ..workloads.base import Call, ErrorReply, Outcome
 from .roaming import outcome_without_watch
+from .socket_resp import SocketResp
 
 # The first words of errors by which Redis and SynchroDB turn a command down.
 _NOT_EXECUTED = ("LOADING", "OOM", "MISCONF", "READONLY", "MASTERDOWN", "NOAUTH", "WRONGPASS",
@@ -89,18 +91,22 @@ class Connection:
     answered. `password`: the servers' `requirepass`. `Unavailable` or `Timeout`: there is none.
     """
 
+    #: Whether this process runs on a simulated machine.
+    is_simulated: ClassVar[bool] = False
+
     def __init__(self, address: str, *, timeout: float = 5.0, password: str = "",
                  tls: dict[str, str] | None = None):
-        from .. import _net
-
         self.address = address
         self.timeout = timeout
-        self._raw = _net.Resp(address, ErrorReply, timeout, tls or {})
+        self._raw = self._raw_class()(address, ErrorReply, timeout, tls or {})
         if password:
             reply = self.call(["AUTH", password])
             if isinstance(reply, ErrorReply):
                 self.close()
                 raise _core.Unavailable(f"{address}: {reply}")
+
+    def _raw_class(self) -> Any:
+        return SocketResp if self.is_simulated else importlib.import_module(".._net", __package__).Resp
 
     def __enter__(self) -> Connection:
         return self

@@ -63,6 +63,10 @@ class RoamingClient:
         nodes = list(self._nodes)
         return nodes[self._first % len(nodes)]
 
+    def forget_watch(self) -> None:
+        """Its client has been started again, and may have watched keys before."""
+        self._watch_lost = True
+
     def begin_operation(self) -> None:
         """Returns home if it is time to. It never does so amid an operation."""
         if self._was_served and not self._watching:

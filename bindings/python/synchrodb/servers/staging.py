@@ -43,7 +43,7 @@ class Staging:
     >>> (staging.folder / "node-1/pid").unlink()
     >>> staging.changes_for("node-1")
     {'node-1/pid': None}
-    >>> staging.remove()
+    >>> staging.close()
     """
 
     def __init__(self, disk: str) -> None:
@@ -76,6 +76,11 @@ class Staging:
             os.truncate(path, size)
             path.chmod(mode)
             os.utime(path, ns=(0, 0))
+
+    def forget(self, node: str) -> None:
+        """A node's disk is empty again."""
+        shutil.rmtree(self.folder / node, ignore_errors=True)
+        self._delivered.pop(node, None)
 
     def changes_for(self, node: str) -> dict[str, tuple[bytes | None, int] | None]:
         """What has changed since the last call for this node's folder: None for what was removed,
@@ -122,6 +127,6 @@ class Staging:
     def _contents(self, path: Path) -> bytes:
         return path.read_bytes().replace(os.fsencode(self.folder), os.fsencode(self._disk))
 
-    def remove(self) -> None:
+    def close(self) -> None:
         """Removes the real folder."""
         shutil.rmtree(self.folder, ignore_errors=True)

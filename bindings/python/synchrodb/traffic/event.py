@@ -6,6 +6,8 @@ from dataclasses import dataclass
 
 from ..guests.python.frames import Frame
 
+#: Simulated wall clocks begin at 2026-01-01T00:00:00Z.
+EPOCH_NS = 1_767_225_600 * 10**9
 _HANDSHAKE = {"hello", "client", "select", "auth"}
 
 

@@ -241,10 +241,12 @@ void Disk::report_files() {
   namespace fs = std::filesystem;
   for (const fs::directory_entry& entry : fs::recursive_directory_iterator(sim::kDiskPath)) {
     const struct stat file = status_of_link(entry.path());
-    if (!S_ISDIR(file.st_mode) && !S_ISREG(file.st_mode)) continue;
+    if (!S_ISDIR(file.st_mode) && !S_ISREG(file.st_mode) && !S_ISLNK(file.st_mode)) continue;
     if (file.st_size > kMaxReportedFileBytes) throw GaveUp("floods its disk");
     const std::string path = entry.path().lexically_relative(sim::kDiskPath);
-    outbox_.push_back({Frame::Kind::kFile, 0, file.st_mode, path + '\0' + read_file(entry.path())});
+    const std::string contents =
+        S_ISLNK(file.st_mode) ? fs::read_symlink(entry.path()).string() : read_file(entry.path());
+    outbox_.push_back({Frame::Kind::kFile, 0, file.st_mode, path + '\0' + contents});
   }
 }
 

@@ -69,6 +69,12 @@ Description::Description(const Frames& frames) {
         sandbox.shared.push_back(frame.data);
         sandbox.shared_by = static_cast<pid_t>(frame.number);
         break;
+      case Frame::Kind::kDataFolder:
+        sandbox.data_folder = frame.data;
+        break;
+      case Frame::Kind::kOpenLoopback:
+        opens_loopback = true;
+        break;
       case Frame::Kind::kCommand:
         commands.push_back(split_words(frame.data));
         break;
@@ -92,7 +98,8 @@ Machine::Machine(const Description& description)
       tracer(description.cpu_limit, calls),
       processes(tracer, outbox),
       timers(clock, processes),
-      network(sim::kMachineNetwork + description.sandbox.number, outbox),
+      network(sim::kMachineNetwork + description.sandbox.number, description.opens_loopback,
+              outbox),
       disk(sandbox.disk, description.first_unused_file, clock, processes, outbox) {
   proc_device_ = Fd(::open("/proc", O_PATH | O_CLOEXEC)).status().st_dev;
   // The shared folders are as old as the run, and /dev is as old as this machine.

@@ -20,6 +20,7 @@ struct Description {
   std::uint64_t seed = 0;
   SandboxOptions sandbox;
   Nanoseconds cpu_limit = 0;
+  bool opens_loopback = false;
   CallLogOptions call_log;
   std::optional<Disk::FileId> first_unused_file;
   std::vector<std::string> environment;

@@ -30,6 +30,7 @@ void kill_programs() {
 void supervise(Machine& machine, const Description& description, Frames first_turn) {
   try {
     machine.disk.restore(first_turn);
+    mount_data_folder(description.sandbox);
     Scheduler scheduler(machine, description);
     for (std::optional<Frames> turn = std::move(first_turn); turn && !turn->empty();
          turn = sim::receive_turn(sim::kChannelDescriptor)) {

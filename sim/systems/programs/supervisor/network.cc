@@ -42,8 +42,11 @@ int option_of(const TcpSocket& socket, int level, int name, int otherwise = 0) {
 
 }  // namespace
 
-Network::Network(std::uint32_t address, Frames& outbox)
-    : address_(address), outbox_(outbox), epoll_(must(::epoll_create1(EPOLL_CLOEXEC), "epoll")) {}
+Network::Network(std::uint32_t address, bool opens_loopback, Frames& outbox)
+    : address_(address),
+      opens_loopback_(opens_loopback),
+      outbox_(outbox),
+      epoll_(must(::epoll_create1(EPOLL_CLOEXEC), "epoll")) {}
 
 // ---- The table of sockets.
 
@@ -94,6 +97,11 @@ std::vector<TcpSocket*> Network::listeners_at(Endpoint local) {
   return found;
 }
 
+Endpoint Network::entrance(std::uint16_t port) {
+  const bool is_local = opens_loopback_ && listeners_at({address_, port}).empty();
+  return {is_local ? INADDR_LOOPBACK : address_, port};
+}
+
 // Listeners that share a port take turns.
 TcpSocket* Network::choose_listener(Endpoint local) {
   const std::vector<TcpSocket*> listeners = listeners_at(local);
@@ -129,7 +137,8 @@ void Network::listen(TcpSocket& socket) {
   if (is_in_use(socket, socket.local)) throw CallError{EADDRINUSE};
   socket.state = State::kListening;
   listeners_.insert(socket.id);
-  if (socket.local.address == INADDR_ANY || socket.local.address == address_) {
+  if (socket.local.address == INADDR_ANY ||
+      socket.local.address == entrance(socket.local.port).address) {
     outbox_.push_back({Kind::kListen, socket.id, socket.local.port});
   }
 }
@@ -259,7 +268,7 @@ void Network::on_ready(TcpSocket& socket, std::uint32_t events) {
 void Network::on_closed(TcpSocket& socket, bool abortive) {
   if (socket.state == State::kListening) {
     listeners_.erase(socket.id);
-    if (listeners_at({address_, socket.local.port}).empty()) {
+    if (listeners_at(entrance(socket.local.port)).empty()) {
       outbox_.push_back({Kind::kUnlisten, socket.id, socket.local.port});
     }
     for (const std::uint64_t id : socket.backlog) {
@@ -320,7 +329,7 @@ void Network::deliver(const Frame& frame) {
 }
 
 void Network::on_incoming(const Frame& frame) {
-  const Endpoint local{address_, static_cast<std::uint16_t>(frame.number)};
+  const Endpoint local = entrance(static_cast<std::uint16_t>(frame.number));
   TcpSocket* listener = choose_listener(local);
   if (listener == nullptr) return outbox_.push_back({Kind::kReset, frame.id});
   enqueue(

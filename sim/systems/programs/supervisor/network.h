@@ -45,7 +45,8 @@ struct TcpSocket {
 
 class Network {
  public:
-  Network(std::uint32_t address, Frames& outbox);
+  // `opens_loopback`: other machines reach what listens only at 127.0.0.1.
+  Network(std::uint32_t address, bool opens_loopback, Frames& outbox);
 
   std::uint32_t address() const { return address_; }
   // A frame of the simulator.
@@ -84,6 +85,8 @@ class Network {
   std::vector<TcpSocket*> listeners_at(Endpoint local);
   TcpSocket* choose_listener(Endpoint local);
   bool is_in_use(const TcpSocket& wanting, Endpoint local);
+  // The address under which other machines' connections to a port arrive.
+  Endpoint entrance(std::uint16_t port);
   bool is_own(std::uint32_t address) const;
   std::uint16_t next_port();
   void emit(const TcpSocket& socket, Frame::Kind kind, std::string bytes = {});
@@ -99,6 +102,7 @@ class Network {
   void update_watch(TcpSocket& socket);
 
   std::uint32_t address_;
+  bool opens_loopback_;
   Frames& outbox_;
   Fd epoll_;
   std::map<std::uint64_t, TcpSocket> sockets_;

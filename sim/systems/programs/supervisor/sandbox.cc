@@ -319,6 +319,7 @@ Sandbox enter_sandbox(const SandboxOptions& options) {
   must(::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, "subset=pid"),
        "mount /proc");
   const std::vector<std::string> overlays = mount_writable_folders(options.directory, shared);
+  if (!options.data_folder.empty()) fs::create_directories(options.data_folder);
   write_etc(options);
   must(::umount2(kOldRoot.c_str(), MNT_DETACH), "umount");
   fs::remove(kOldRoot);
@@ -332,6 +333,13 @@ Sandbox enter_sandbox(const SandboxOptions& options) {
   for (const std::string& folder : options.shared) note_devices(folder, sandbox.writable);
   if (options.directory != disk) note_devices(options.directory, sandbox.writable);
   return sandbox;
+}
+
+void mount_data_folder(const SandboxOptions& options) {
+  if (options.data_folder.empty()) return;
+  const std::string source(sim::kDataFolder);
+  must(::mount(source.c_str(), options.data_folder.c_str(), nullptr, MS_BIND, nullptr),
+       "mount " + options.data_folder);
 }
 
 }  // namespace synchrodb::supervisor

@@ -24,6 +24,7 @@ struct SandboxOptions {
   std::string hosts;       // more lines for /etc/hosts
   std::string nameserver;  // empty: none
   std::string directory;
+  std::string data_folder;  // empty: none
   // Mount points in the namespaces of another process, which programs may write to.
   std::vector<std::string> shared;
   pid_t shared_by = 0;
@@ -38,5 +39,7 @@ struct Sandbox {
 // Returns in a child process, which is process 1 of the new namespaces. When it ends, the kernel
 // kills all programs. The caller waits for it and exits.
 Sandbox enter_sandbox(const SandboxOptions& options);
+// Once the disk holds its files, this mounts kDataFolder at the path that the options name.
+void mount_data_folder(const SandboxOptions& options);
 
 }  // namespace synchrodb::supervisor

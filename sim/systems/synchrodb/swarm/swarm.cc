@@ -23,7 +23,8 @@ namespace synchrodb::sim {
 namespace {
 
 bool allowed(const FaultSpec& spec, const PlanShape& shape) {
-  if (spec.family == "application") return false;  // the built-in workloads have no processes
+  // The built-in workloads have neither processes nor actions of a user's.
+  if (spec.family == "application" || spec.family == "operator") return false;
   return shape.beyond_budget || spec.family != "beyond";
 }
 

@@ -100,7 +100,7 @@ def outwards(frame: FrameType | None) -> Iterable[Frame]:
 
 
 def raised(error: BaseException) -> list[dict[str, Any]]:
-    """An exception after its causes: each `type`, `message`, the names of its `bases`,
+    """An exception after its causes: each `type`, `package`, `message`, the names of its `bases`,
     `frames`, outermost first, and the `os_error` that it is."""
     chain: list[BaseException] = []
     link: BaseException | None = error
@@ -108,7 +108,7 @@ def raised(error: BaseException) -> list[dict[str, Any]]:
         chain.append(link)
         link = link.__cause__ or (None if link.__suppress_context__ else link.__context__)
     return [{"type": type(each).__name__, "message": _message(each),
-             "os_error": _os_error(each),
+             "os_error": _os_error(each), "package": type(each).__module__.partition(".")[0],
              "bases": [base.__name__ for base in type(each).__mro__],
              "frames": [*((frame.f_code.co_filename, line or 0, frame.f_code.co_name)
                           for frame, line in traceback.walk_tb(each.__traceback__)),

@@ -14,8 +14,8 @@ import threading
 from types import FrameType
 from typing import Any, NoReturn
 
-from . import (channel, entry, event_loop, file_guard, file_locks, file_times, frames, hashes,
-               machine, names, seccomp, signals, sockets, threads)
+from . import (channel, descriptors, entry, event_loop, file_guard, file_locks, file_times, frames,
+               hashes, machine, names, seccomp, signals, sockets, threads)
 from .preemption import preemption
 from .reports import reporter
 from .scheduler import scheduler
@@ -40,6 +40,7 @@ def install() -> None:
     file_guard.install()
     file_locks.install()
     file_times.install()
+    descriptors.install()
     hashes.install()
     # Neither raises an audit event. A thread pool waits at a pipe, which would stop all greenlets.
     for module, name in ((multiprocessing.util, "spawnv_passfds"),
@@ -94,7 +95,8 @@ def _step(message: tuple[Any, ...], cpu_limit: float, is_service: bool) -> None:
     signals.set_real_timer(signal.ITIMER_VIRTUAL, cpu_limit * 2)
     deadline = scheduler.run(scheduler.now)
     if (deadline is None and not is_service and not signals.awaits_termination()
-            and not any(each.waiters or each.on_change for each in sockets.connections.values())):
+            and not any((each.waiters or each.on_change) and not each.is_local
+                        for each in sockets.connections.values())):
         reporter.end("deadlock", waiting=_waiting())
     reporter.step(deadline)
 

@@ -5,22 +5,24 @@ from __future__ import annotations
 import errno
 import itertools
 import os
-import select
-import selectors
 import socket
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NoReturn
 
 from .names import address_of
 from .reports import origin_of_call, reporter, whereabouts
 from .scheduler import Strand, scheduler
 
 #: Looking at a socket takes about as long as reading a clock so many times.
-_POLL_WEIGHT = 50
+POLL_WEIGHT = 50
 FIRST_DESCRIPTOR = 1_000_000
 _KEEPALIVE_IDLE_SECONDS = 7_200  # as in Linux
+_TCP_DEFAULTS = {socket.TCP_KEEPINTVL: 75, socket.TCP_KEEPCNT: 9}
 
 _numbers = itertools.count(1)
+#: A program may dial while it holds a pair of sockets, and the tester numbers only the former.
+_pair_numbers = itertools.count(FIRST_DESCRIPTOR)
+_make_file = socket.socket.makefile
 #: By number, those that the program has not closed.
 connections: dict[int, Connection] = {}
 
@@ -33,16 +35,20 @@ def os_error(number: int) -> OSError:
 class Connection:
     """This end of a TCP connection. `state`: connecting, open, ended, reset, refused or closed."""
 
+    #: Whether its other end is in this process too.
+    is_local = False
+
     def __init__(self, host: Any, port: Any) -> None:
-        self.number = next(_numbers)
         host = host.decode() if isinstance(host, bytes) else str(host)
-        self.address = (address_of(host), int(port))
-        self.state = "connecting"
+        self._begin(next(_numbers), (address_of(host), int(port)), "connecting")
+        reporter.actions.append(("open", self.number, host, int(port), *whereabouts()))
+
+    def _begin(self, number: int, address: tuple[str, int], state: str) -> None:
+        self.number, self.address, self.state = number, address, state
         self.input = bytearray()
         self.waiters: list[Strand] = []
         self.on_change: Callable[[], None] | None = None
-        connections[self.number] = self
-        reporter.actions.append(("open", self.number, host, int(port), *whereabouts()))
+        connections[number] = self
 
     def changed(self, state: str, data: bytes) -> None:
         """Takes news from the simulator."""
@@ -66,12 +72,35 @@ class Connection:
         del self.input[:size]
         return data
 
+    def tell(self, kind: str) -> None:
+        """Has the other end hear that this one sends no more (`"end"`), or is closed."""
+        reporter.actions.append((kind, self.number))
+
     def close(self) -> None:
         """May be called again."""
         if connections.pop(self.number, None) is not None:
-            reporter.actions.append(("close", self.number))
+            self.tell("close")
             self.on_change = None
             self.changed("closed", b"")
+
+
+class _PairEnd(Connection):
+    """An end of `socket.socketpair`, with which libraries wake a thread that waits for others."""
+
+    is_local = True
+    other: _PairEnd
+
+    def __init__(self) -> None:
+        self._begin(next(_pair_numbers), ("", 0), "open")
+
+    def write(self, data: Any) -> None:
+        if self.other.state == "closed":
+            raise os_error(errno.EPIPE)
+        self.other.changed("open", bytes(data))
+
+    def tell(self, kind: str) -> None:
+        if self.other.state == "open":
+            self.other.changed("ended", b"")
 
 
 class Socket:
@@ -82,6 +111,8 @@ class Socket:
         self.connection: Connection | None = None
         self.family, self.type, self.proto = family, type, proto
         self.timeout = socket.getdefaulttimeout()
+        #: How many files of `makefile` are open. The connection ends with the last of them.
+        self._io_refs, self._closed = 0, False
         self._keeps_alive, self._idle_seconds = False, _KEEPALIVE_IDLE_SECONDS
         if family not in (socket.AF_INET, socket.AF_INET6):
             reporter.refuse(f"a socket of the family {getattr(family, 'name', family)}")
@@ -93,9 +124,19 @@ class Socket:
         self.connection = connection = Connection(*address[:2])
         if self._keeps_alive:
             self._tell_keepalive()
+        if self.timeout == 0:
+            raise os_error(errno.EINPROGRESS)
         self._wait(lambda: connection.state != "connecting")
         if connection.state == "refused":
             raise os_error(errno.ECONNREFUSED)
+
+    def connect_ex(self, address: tuple[Any, ...]) -> int:
+        """As `connect`, but returns the error's number."""
+        try:
+            self.connect(address)
+        except OSError as error:
+            return error.errno or errno.EAGAIN
+        return 0
 
     def _connected(self) -> Connection:
         if self.connection is None:
@@ -105,16 +146,17 @@ class Socket:
         return self.connection
 
     def _wait(self, condition: Callable[[], bool]) -> None:
-        if self.timeout == 0:
-            scheduler.poll(_POLL_WEIGHT)
+        if self.timeout == 0 and not condition():
+            scheduler.poll(POLL_WEIGHT)
         if not scheduler.wait(self._connected().waiters, condition, self.timeout):
             raise os_error(errno.EAGAIN) if self.timeout == 0 else TimeoutError("timed out")
 
     def send(self, data: Any, flags: int = 0) -> int:
         """Sends all of it: the buffer has no limit."""
         connection = self._connected()
+        self._wait(lambda: connection.state != "connecting")
         if connection.state in ("reset", "refused"):
-            raise os_error(errno.EPIPE)
+            raise os_error(errno.EPIPE if connection.state == "reset" else errno.ECONNREFUSED)
         connection.write(data)
         return memoryview(data).nbytes
 
@@ -125,9 +167,14 @@ class Socket:
     def recv(self, size: int, flags: int = 0) -> bytes:
         """Waits for bytes; none: the other end has closed."""
         connection = self._connected()
+        if flags & socket.MSG_DONTWAIT and not connection.readable():
+            scheduler.poll(POLL_WEIGHT)
+            raise os_error(errno.EAGAIN)
         self._wait(connection.readable)
-        if not connection.input and connection.state == "reset":
-            raise os_error(errno.ECONNRESET)
+        if not connection.input and connection.state in ("reset", "refused"):
+            raise os_error(errno.ECONNRESET if connection.state == "reset" else errno.ECONNREFUSED)
+        if flags & socket.MSG_WAITALL:
+            self._wait(lambda: len(connection.input) >= size or connection.state != "open")
         return bytes(connection.input[:size]) if flags & socket.MSG_PEEK else connection.take(size)
 
     def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:
@@ -136,12 +183,33 @@ class Socket:
         buffer[:len(data)] = data
         return len(data)
 
+    def makefile(self, *arguments: Any, **named: Any) -> Any:
+        """Python's own, which needs only the methods of this class."""
+        return _make_file(self, *arguments, **named)  # type: ignore[call-overload]
+
+    def _decref_socketios(self) -> None:
+        self._io_refs -= 1
+        if self._closed:
+            self.close()
+
     def close(self, *_: Any) -> None:
         """May be called again."""
-        if self.connection is not None:
+        self._closed = True
+        if self.connection is not None and not self._io_refs:
             self.connection.close()
 
-    shutdown = __exit__ = __del__ = close
+    __exit__ = __del__ = close
+
+    def shutdown(self, how: int) -> None:
+        """Ends one direction, or both. A thread that waits for bytes then gets none."""
+        connection = self._connected()
+        if how != socket.SHUT_RD:
+            connection.tell("end")
+        if how != socket.SHUT_WR and connection.state == "open":
+            connection.changed("ended", b"")
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("cannot pickle 'socket' object")
 
     def __enter__(self) -> Socket:
         return self
@@ -168,8 +236,21 @@ class Socket:
             return
         self._tell_keepalive()
 
+    def getsockopt(self, level: int, option: int, *size: int) -> int:
+        """Its type, and how a connection that did not wait has ended. Other options are refused."""
+        is_refused = self.connection is not None and self.connection.state == "refused"
+        known = {socket.SO_TYPE: self.type, socket.SO_ERROR: errno.ECONNREFUSED * is_refused,
+                 socket.SO_KEEPALIVE: int(self._keeps_alive)}
+        if (level, option) == (socket.IPPROTO_TCP, socket.TCP_KEEPIDLE):
+            return self._idle_seconds
+        if level == socket.IPPROTO_TCP and option in _TCP_DEFAULTS:
+            return _TCP_DEFAULTS[option]
+        if size or level != socket.SOL_SOCKET or option not in known:
+            reporter.refuse("socket.getsockopt")
+        return int(known[option])
+
     def _tell_keepalive(self) -> None:
-        if self.connection is not None:
+        if self.connection is not None and not self.connection.is_local:
             reporter.actions.append(("keep_alive", self.connection.number,
                                      self._keeps_alive * self._idle_seconds))
 
@@ -178,6 +259,8 @@ class Socket:
 
     def fileno(self) -> int:
         """A number that no real descriptor has."""
+        if self.connection is None and not self._closed:
+            reporter.refuse("the descriptor of a socket before it connects")
         return -1 if self.connection is None else FIRST_DESCRIPTOR + self.connection.number
 
     def getpeername(self) -> tuple[Any, int]:
@@ -186,104 +269,23 @@ class Socket:
 
     def getsockname(self) -> tuple[str, int]:
         """A made-up address."""
-        return "127.0.0.1", 32_768 + self.fileno() % 28_000
+        return "127.0.0.1", 32_768 + (self.fileno() if self.connection else -1) % 28_000
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_") or not hasattr(socket.SocketType, name) and name not in (
-                "accept", "makefile", "sendfile"):
+                "accept", "sendfile"):
             raise AttributeError(f"'socket' object has no attribute {name!r}")
         return lambda *_, **__: reporter.refuse(f"socket.{name}")
 
 
-def _descriptor(watched: Any) -> int:
-    return int(watched if isinstance(watched, int) else watched.fileno())
-
-
-def _select(reading: Any, writing: Any, _: Any, timeout: float | None = None) -> tuple[Any, ...]:
-    """As `select.select`. A connection can always be written to."""
-    if any(_descriptor(each) - FIRST_DESCRIPTOR not in connections
-           for each in (*reading, *writing)):
-        reporter.refuse("waiting for a descriptor that is no connection to the cluster")
-    watched = [(each, connections[_descriptor(each) - FIRST_DESCRIPTOR]) for each in reading]
-    waiters: list[Strand] = []
-    for _, connection in watched:
-        connection.on_change = lambda: scheduler.wake(*waiters)
-
-    def readable() -> list[Any]:
-        return [each for each, connection in watched if connection.readable()]
-
-    scheduler.wait(waiters, lambda: writing or readable(), timeout)
-    for _, connection in watched:
-        connection.on_change = None
-    return readable(), list(writing), []
-
-
-class _Poll:
-    """As `select.poll`."""
-
-    def __init__(self) -> None:
-        self._events: dict[int, int] = {}
-
-    def register(self, watched: Any, events: int = select.POLLIN | select.POLLOUT) -> None:
-        self._events[_descriptor(watched)] = events
-
-    modify = register
-
-    def unregister(self, watched: Any) -> None:
-        del self._events[_descriptor(watched)]
-
-    def poll(self, milliseconds: float | None = None) -> list[tuple[int, int]]:
-        reading, writing = ([each for each, events in self._events.items() if events & wanted]
-                            for wanted in (select.POLLIN, select.POLLOUT))
-        timeout = None if milliseconds is None or milliseconds < 0 else milliseconds / 1e3
-        readable, writable, _ = _select(reading, writing, (), timeout)
-        return [(each, select.POLLIN * (each in readable) | select.POLLOUT * (each in writable))
-                for each in self._events if each in readable or each in writable]
-
-
-class _Epoll(_Poll):
-    """As `select.epoll`, whose events have the numbers of those of `poll`."""
-
-    def __init__(self, *_: Any, **__: Any) -> None:
-        super().__init__()
-
-    def register(self, watched: Any, events: int = select.POLLIN | select.POLLOUT) -> None:
-        if events & (select.EPOLLET | select.EPOLLONESHOT):
-            reporter.refuse("epoll with EPOLLET or EPOLLONESHOT")
-        super().register(watched, events)
-
-    modify = register
-
-    def unregister(self, watched: Any) -> None:
-        if self._events.pop(_descriptor(watched), None) is None:
-            raise os_error(errno.ENOENT)
-
-    def poll(self, timeout: float | None = None, maxevents: int = -1) -> list[tuple[int, int]]:
-        # The kernel forgets a descriptor when it is closed.
-        self._events = {each: events for each, events in self._events.items()
-                        if each < FIRST_DESCRIPTOR or each - FIRST_DESCRIPTOR in connections}
-        ready = super().poll(None if timeout is None else timeout * 1e3)
-        return ready[:maxevents] if maxevents > 0 else ready
-
-    def close(self, *_: Any) -> None:
-        self._events.clear()
-
-    __exit__ = close
-
-    def __enter__(self) -> _Epoll:
-        return self
-
-    def fileno(self) -> int:
-        reporter.refuse("the descriptor of an epoll object")
-
-
-class _Selector(selectors.PollSelector):
-    _selector_cls = _Poll
+def _socket_pair(family: int = socket.AF_UNIX, type: int = socket.SOCK_STREAM,
+                 proto: int = 0) -> tuple[Socket, Socket]:
+    one, other = Socket(type=type), Socket(type=type)
+    one.connection, other.connection = ends = _PairEnd(), _PairEnd()
+    ends[1].other, ends[0].other = ends
+    return one, other
 
 
 def install() -> None:
     """Replaces sockets in this process."""
-    vars(socket).update(socket=Socket, socketpair=lambda *_: reporter.refuse("socket.socketpair"))
-    vars(select).update(select=_select, poll=_Poll, epoll=_Epoll)
-    vars(selectors).update(dict.fromkeys(
-        ("DefaultSelector", "EpollSelector", "PollSelector", "SelectSelector"), _Selector))
+    vars(socket).update(socket=Socket, socketpair=_socket_pair)

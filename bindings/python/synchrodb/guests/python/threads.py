@@ -7,7 +7,7 @@ import _threading_local
 import functools
 import queue
 import threading
-from typing import Any
+from typing import Any, NoReturn
 
 from greenlet import getcurrent
 
@@ -50,6 +50,9 @@ class Lock:
 
     def __exit__(self, *_: Any) -> None:
         self.release()
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("cannot pickle '_thread.lock' object")
 
     def _at_fork_reinit(self) -> None:
         self._held = False

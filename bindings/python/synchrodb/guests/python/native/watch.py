@@ -7,6 +7,7 @@ the tester on a connection of its own, whose address the children find in their 
 from __future__ import annotations
 
 import _socket
+import ast
 import atexit
 import errno
 import functools
@@ -46,6 +47,17 @@ def variables(environment: Mapping[Any, Any], inbox: tuple[str, int] = SIMULATED
     path = os.fsdecode(environment.get("PYTHONPATH", "")).split(os.pathsep)
     return {"PYTHONPATH": os.pathsep.join(dict.fromkeys(filter(None, [_STARTUP, *path]))),
             _SETTINGS: json.dumps({"inbox": inbox, "url": url, "is_child": is_child})}
+
+
+def report_in(received: bytes) -> dict[str, Any] | None:
+    r"""The failure that a connection to an inbox has carried; None: not yet, or something else.
+
+    >>> report_in(MARK + b"{'kind': 'exception'}\n"), report_in(MARK + b"{'ki")
+    ({'kind': 'exception'}, None)
+    """
+    if not (received.startswith(MARK) and received.endswith(b"\n")):
+        return None
+    return dict(ast.literal_eval(received.removeprefix(MARK).decode()))
 
 
 def redirect(url: str) -> None:

@@ -8,6 +8,7 @@ import os
 import re
 import signal
 import sys
+from collections.abc import Mapping
 from typing import Any
 
 from .. import _core
@@ -17,9 +18,9 @@ from ..guests.python import supervised
 from ..guests.python.native import watch
 from ..guests.run_folder import RunFolder
 from ..guests.supervised_machine import SupervisedMachine
+from ..traffic.event import EPOCH_NS
 from .name_server import NAME_SERVER, NameServer
-from .processes import News, Step
-from .transcript import EPOCH_NS
+from .processes import DataFolder, Files, News, Step
 
 _MAX_PRINTS, _MAX_LINE, _LAST_LINES = 10_000, 1 << 20, 40
 #: What a program prints so soon before its exit tells why it exits.
@@ -34,14 +35,22 @@ _CRASHES = (signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGSYS, signal.
 _STATES = {"ended": "end", "reset": "reset", "refused": "refused"}
 
 
-def launch_of(entry: Any, url: str, cpu_limit: float, folder: RunFolder) -> _core.Launch:
-    """How an entry starts: a command as it is, and Python code in this interpreter."""
-    environment = {name: value for name, value in sorted(os.environ.items())
-                   if not _NOT_PASSED_ON.fullmatch(name)}
-    environment |= {"REDIS_URL": url, "PYTHONUNBUFFERED": "1"}
-    if folder.holder:
-        environment["TMPDIR"] = folder.temporary
-    files = {}
+def environment_passed_on() -> dict[str, str]:
+    """The tester's variables that its programs get."""
+    return {name: value for name, value in sorted(os.environ.items())
+            if not _NOT_PASSED_ON.fullmatch(name)}
+
+
+def launch_of(entry: Any, cpu_limit: float, variables: Mapping[str, str],
+              folder: RunFolder | None = None, data: DataFolder | None = None,
+              hosts: Mapping[str, str] | None = None) -> _core.Launch:
+    """How an entry starts: a command as it is, and Python code in this interpreter. `hosts`: the
+    addresses of other machines, by their names."""
+    environment = {**environment_passed_on(), **variables, "PYTHONUNBUFFERED": "1"}
+    shared = folder if folder is not None and folder.holder else None
+    if shared is not None:
+        environment["TMPDIR"] = shared.temporary
+    files: Files = {} if data is None else dict(data.files)
     if isinstance(entry, Program) and entry.command:
         command = list(entry.command)
         environment |= watch.variables(environment)
@@ -51,8 +60,10 @@ def launch_of(entry: Any, url: str, cpu_limit: float, folder: RunFolder) -> _cor
         command = [sys.executable, "-P", "-m", supervised.__name__, f"{traced.DISK}/job"]
         environment |= {"PYTHONHASHSEED": "0", "PYTHONPATH": os.pathsep.join(dict.fromkeys(path))}
     return traced.launch([command], environment=environment, directory=os.getcwd(), files=files,
-                         nameserver=NAME_SERVER[0], cpu_limit=cpu_limit, namespace_of=folder.holder,
-                         shared=folder.private if folder.holder else ())
+                         nameserver=NAME_SERVER[0], cpu_limit=cpu_limit, hosts=hosts or {},
+                         namespace_of=shared.holder if shared else 0,
+                         shared=shared.private if shared else (),
+                         data_folder=data.path if data else "", opens_loopback=True)
 
 
 class SupervisedLife:
@@ -71,6 +82,11 @@ class SupervisedLife:
         self._actions: list[tuple[Any, ...]] = []
         self._ending: dict[str, Any] | None = None
 
+    @property
+    def has_input(self) -> bool:
+        """Whether its disk has answered a request."""
+        return self._machine.has_input()
+
     def step(self, now: int, clock_offset: int, news: list[News]) -> Step:
         """Lets it run until all its threads wait, or for a short while."""
         for each in news:
@@ -86,9 +102,13 @@ class SupervisedLife:
         """Nobody sees where its threads wait, nor whether they wait for a signal."""
         return {"waiting": [], "awaits_signal": True}
 
-    def end(self) -> None:
-        """Kills it if it still runs."""
-        self._machine.close()
+    def sync(self) -> None:
+        """Makes all that it has written to its disk durable."""
+        self._machine.write_back()
+
+    def end(self, loses_power: bool = False) -> str:
+        """Kills it if it still runs. Returns what a loss of power has taken, in words."""
+        return self._machine.close(loses_power)
 
     def _take(self, number: int, state: str, data: bytes) -> None:
         if state == "signal":
@@ -115,6 +135,8 @@ class SupervisedLife:
         elif kind == "listen":
             self._machine.note_serving()
             self._actions.append(("listen", number))
+        elif kind == "unlisten":
+            self._actions.append(("unlisten", number))
         else:
             self._on_connection(kind, subject, number, data)
 
@@ -133,7 +155,7 @@ class SupervisedLife:
         elif kind == "keepalive":
             self._actions.append(("keep_alive", connection, number))
         elif kind in ("end", "close", "reset"):
-            self._actions.append(("end" if kind == "end" else "close", connection))
+            self._actions.append((kind, connection))
 
     def _on_text(self, stream: int, data: bytes) -> None:
         *lines, rest = (self._unfinished_lines[stream] + data).split(b"\n")

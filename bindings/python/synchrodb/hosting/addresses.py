@@ -7,6 +7,7 @@ import re
 from .. import _core
 
 LOCAL = ("localhost", 6379)
+URL = f"redis://{LOCAL[0]}:{LOCAL[1]}"
 _LOCAL_HOSTS = ("localhost", "127.0.0.1", "::1")
 _NODE = re.compile(r"(?:n|node-|127\.1\.0\.)([1-9]\d{0,8})")
 _LOGIN = re.compile(rb"(?i)\A(?:\*2\r\n\$4\r\nAUTH\r\n|\*3\r\n\$4\r\nAUTH\r\n\$\d+\r\n.*\r\n"

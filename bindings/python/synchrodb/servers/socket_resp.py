@@ -1,4 +1,5 @@
-"""What `resp.Connection` stands on in the simulator, in place of the C++ client."""
+"""What `resp.Connection` stands on in place of the C++ client: on a simulated machine, whose
+sockets may be Python's own, and in a build without the store."""
 
 from __future__ import annotations
 
@@ -15,7 +16,7 @@ _MAX_BYTES = 512 << 20
 _CHUNK = 1 << 16
 
 
-class SimulatedResp:
+class SocketResp:
     """As `_net.Resp`, over a blocking Python socket: the same values, and the same errors."""
 
     def __init__(self, node: str, error_class: Callable[[str], Any], patience: float,

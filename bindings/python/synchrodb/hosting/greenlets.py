@@ -15,6 +15,7 @@ class GreenletLife:
     """A `Life` of a child of the zygote. Its computing takes no virtual time."""
 
     busy_until = 0
+    has_input = False
 
     def __init__(self, child: Child, debug: bool) -> None:
         self._child, self._patience = child, None if debug else _MAX_SILENCE
@@ -31,6 +32,10 @@ class GreenletLife:
         answer = self._child.receive(_MAX_SILENCE)
         return {"waiting": [], **(answer[2] if answer else {})}
 
-    def end(self) -> int:
+    def sync(self) -> None:
+        """It has no disk."""
+
+    def end(self, loses_power: bool = False) -> str:
         """Kills it if it still runs."""
-        return self._child.end()
+        self._child.end()
+        return ""
