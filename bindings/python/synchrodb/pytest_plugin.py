@@ -13,6 +13,10 @@ It is there wherever the package is installed; elsewhere: `pytest -p synchrodb.p
   the fields of a `Test`, and `services`, `machines`, `setup`, `check` and `cpu_limit` of an `App`;
   `nemesis` is `app_swarm()` by default, and may be a text such as `"connection,crash"`.
   With `--pdb` the failing run opens the debugger.
+- `--synchrodb-app` runs every test as if it had that marker, except doctests, tests that use the
+  fixtures above, and those marked `synchrodb_exempt`. An unmarked test that opens no connection in
+  its first seed runs only that seed. The hook `pytest_synchrodb_fields(item)` of a `conftest.py`
+  returns the fields that tests have in common; a test's marker overrides them one by one.
 - `synchrodb_app(plan="plan.json")` runs the saved plan of a failure, and seeds only if it names
   some. Such markers can be stacked on another, whose fields they use and whose seeds follow them.
 - After a failure, also of a test that Hypothesis shrank, the report names the last violating run of
@@ -34,7 +38,8 @@ import inspect
 import os
 import shlex
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from importlib.machinery import PathFinder
 from pathlib import Path
 from typing import Any
 
@@ -50,14 +55,34 @@ _CPU_LIMIT = 60.0
 _LATE_MARKER = ("synchrodb_app: the marker was added after the test's setup had begun, too late to "
                 "run it in the simulator. Put it on the test, its class or its module, or add it "
                 "in pytest_collection_modifyitems.")
+_HOW_TO_EXEMPT = "To run this test outside the simulator, mark it @pytest.mark.synchrodb_exempt"
+_FIXTURES = frozenset({"synchrodb_seed", "synchrodb_run", "synchrodb_check"})
 _is_app = pytest.StashKey[bool]()
+_is_unconnected = pytest.StashKey[bool]()
+
+
+class _Hooks:
+    """The hooks that a `conftest.py` may implement."""
+
+    @pytest.hookspec
+    def pytest_synchrodb_fields(self, item: Any) -> dict[str, Any] | None:
+        """Returns the defaults for the arguments of a test's marker `synchrodb_app`. The answers of
+        several conftests are merged, and the one nearest to the test wins."""
+
+
+def pytest_addhooks(pluginmanager: Any) -> None:
+    """The hooks."""
+    pluginmanager.add_hookspecs(_Hooks)
 
 
 def pytest_addoption(parser: Any) -> None:
     """The options."""
     group = parser.getgroup("synchrodb")
+    group.addoption("--synchrodb-app", action="store_true",
+                    help="run every test in the simulator, as if it had the marker synchrodb_app")
     group.addoption("--synchrodb-seeds", default=None, metavar="N|A..B|=N",
-                    help="seeds of tests with synchrodb_seed or synchrodb_app: 0 to N-1, A to B-1, or only N")
+                    help="seeds of tests with synchrodb_seed or synchrodb_app: 0 to N-1, A to B-1, "
+                         "or only N")
     group.addoption("--synchrodb-store", default=None, metavar="FOLDER",
                     help="where violating runs are kept (default: .synchrodb of the root)")
     group.addoption("--synchrodb-no-store", action="store_true", help="keep none")
@@ -81,24 +106,37 @@ def _seeds(config: Any, default: Seeds) -> Sequence[int]:
 
 
 def pytest_configure(config: Any) -> None:
-    """The marker."""
+    """The markers."""
     config.addinivalue_line("markers", "synchrodb_app(seeds=10, plan=None, **fields of a Test): "
                                        "runs the test against a simulated cluster, once for each "
                                        "seed or for a saved plan")
+    config.addinivalue_line("markers", "synchrodb_exempt: runs the test outside the simulator, "
+                                       "despite --synchrodb-app or the marker of its module")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: Any) -> None:
     """Has a marked test run as an application. Its fixtures then run in the simulator, not here."""
-    marker = item.get_closest_marker("synchrodb_app")
-    if marker is not None and not _is_in_simulator(item):
+    if (_marker_of(item) == "synchrodb_app" or _is_of_suite(item)) and not _is_in_simulator(item):
         item.stash[_is_app] = True
         item.setup = item.teardown = lambda: None
         item.runtest = functools.partial(_run_app, item)
 
 
+def _marker_of(item: Any) -> str | None:
+    """The name of the closest marker that says where a test runs."""
+    return next((marker.name for marker in item.iter_markers()
+                 if marker.name in ("synchrodb_app", "synchrodb_exempt")), None)
+
+
+def _is_of_suite(item: Any) -> bool:
+    """Whether a test runs in the simulator only because of `--synchrodb-app`."""
+    return (item.config.getoption("--synchrodb-app") and isinstance(item, pytest.Function)
+            and _marker_of(item) is None and _FIXTURES.isdisjoint(item.fixturenames))
+
+
 def _is_marked_late(item: Any) -> bool:
-    return (item.get_closest_marker("synchrodb_app") is not None and _is_app not in item.stash
+    return (_marker_of(item) == "synchrodb_app" and _is_app not in item.stash
             and not _is_in_simulator(item))
 
 
@@ -135,22 +173,48 @@ def _test_of(item: Any, fields: dict[str, Any]) -> Any:
                        str(config.invocation_params.dir),
                        (*without_coverage, *map(str, config.invocation_params.args)),
                        libraries_of_test(item.path, config.rootpath, plugins), position_of(item))
+    _send_ambiguous_conftest_by_value()
     of_app = {name: fields.pop(name) for name in _APP_FIELDS if name in fields}
     app = App(processes=[entry], name=item.name, **{"cpu_limit": _CPU_LIMIT, **of_app})
     return Test(workload=app, **{"nemesis": nemesis.app_swarm(), **fields})
 
 
+def _send_ambiguous_conftest_by_value() -> None:
+    """A function such as `setup` is sent to its process by its module's name. But in a suite with
+    several files `conftest.py`, that name may lead the process to another one."""
+    import cloudpickle
+
+    loaded, found = sys.modules.get("conftest"), PathFinder.find_spec("conftest")
+    if loaded is not None and loaded.__file__ != (found and found.origin):
+        cloudpickle.register_pickle_by_value(loaded)
+
+
+def _common_fields(item: Any) -> dict[str, Any]:
+    fields: dict[str, Any] = {}
+    for answer in reversed(item.ihook.pytest_synchrodb_fields(item=item)):
+        if not isinstance(answer, Mapping):
+            raise TypeError("pytest_synchrodb_fields: must return a dict or None, not "
+                            f"{type(answer).__name__}")
+        if "plan" in answer:
+            raise TypeError("pytest_synchrodb_fields: a plan belongs in the marker of its test")
+        fields.update(answer)
+    return fields
+
+
 def _asked_of(item: Any) -> tuple[dict[str, Any], list[Any], Sequence[int]]:
-    """The fields, the saved plans and the seeds that a test's markers name."""
+    """The fields, the saved plans and the seeds that a test's markers and conftests name."""
     markers = list(item.iter_markers("synchrodb_app"))
     if any(marker.args for marker in markers):
         raise TypeError("synchrodb_app: takes only named arguments, such as seeds=100")
     plans = [marker.kwargs["plan"] for marker in markers if marker.kwargs.get("plan") is not None]
-    closest = next((each for each in markers if each.kwargs.keys() != {"plan"}), markers[0])
-    fields = dict(closest.kwargs)
-    if fields.pop("plan", None) is not None and "seeds" not in fields:
+    # The option is like a marker without fields on the whole session.
+    named = [*(each.kwargs for each in markers), *[{}] * item.config.getoption("--synchrodb-app")]
+    own = next((each for each in named if each.keys() != {"plan"}), named[0])
+    fields = {**_common_fields(item), **own}
+    seeds = fields.pop("seeds", _DEFAULT_SEEDS)
+    if fields.pop("plan", None) is not None and "seeds" not in own:
         return fields, plans, range(0)
-    return fields, plans, _seeds(item.config, fields.pop("seeds", _DEFAULT_SEEDS))
+    return fields, plans, _seeds(item.config, seeds)
 
 
 def _saved_plan(item: Any, plan: Any) -> _core.Plan:
@@ -170,8 +234,30 @@ def _runs(item: Any, test: Any, plans: list[Any],
     """Each run, and whether it is of a saved plan."""
     for plan in [_saved_plan(item, each) for each in plans]:
         yield test.simulate(plan=plan), True
-    for seed in seeds:
-        yield test.simulate(seed), False
+    for position, seed in enumerate(seeds):
+        try:
+            run = test.simulate(seed)
+        except _core.Unsupported as error:
+            if not _is_of_suite(item):
+                raise
+            raise pytest.fail.Exception(f"seed {seed}: {error}\n{_HOW_TO_EXEMPT}",
+                                        pytrace=False) from None
+        yield run, False
+        if position == 0 and _is_of_suite(item) and _has_not_connected(test, run):
+            item.stash[_is_unconnected] = True
+            return
+
+
+def _has_not_connected(test: Any, run: Any) -> bool:
+    """Of the test itself, whatever the services and the setup of its suite did."""
+    from .apps.driver import process_names
+    from .guests.python.pytest_item import UNCONNECTED
+
+    name = process_names(test.workload)[0]
+    events = [event for event in run.events if event.process == name]
+    # The test cannot see the connections of a C extension or of a command that it starts.
+    return (all(event.kind in ("output", "fault", "notice") for event in events)
+            and any(event.text.endswith(UNCONNECTED) for event in events))
 
 
 def _run_app(item: Any) -> None:
@@ -193,7 +279,7 @@ def _run_app(item: Any) -> None:
             break
     if failure is not None:
         _fail_app(item, test, *failure)
-    if not has_tested:
+    if not has_tested and _is_unconnected not in item.stash:
         item.warn(pytest.PytestWarning(f"synchrodb_app: {NOTHING_TESTED.cause}"))
 
 
@@ -218,15 +304,19 @@ def _command_of(item: Any, run: Any) -> str:
     file = os.path.relpath(item.path, item.config.invocation_params.dir)
     # Only `python3 -m` puts the current folder on the import path.
     is_module = Path(sys.argv[0]).parts[-2:] == ("pytest", "__main__.py")
+    options = _options_of(item.config)
+    if _is_of_suite(item) and "--synchrodb-app" not in options:  # PYTEST_ADDOPTS may have set it
+        options.append("--synchrodb-app")
     return shlex.join([*["python3", "-m"] * is_module, "pytest", f"{file}::{name}",
-                       f"--synchrodb-seeds=={run.seed}", *_options_of(item.config)])
+                       f"--synchrodb-seeds=={run.seed}", *options])
 
 
 def _fail_app(item: Any, test: Any, run: Any, is_saved: bool) -> None:
     again = _command_of(item, run)  # saved plans run before any seed
     which = f"the saved plan of seed {run.seed}" if is_saved else f"seed {run.seed}"
     if run.verdict != "violation":
-        pytest.fail(f"{which}: nothing can be said: {run.detail}\nTo repeat it: {again}",
+        advice = f"\n{_HOW_TO_EXEMPT}" * _is_of_suite(item)
+        pytest.fail(f"{which}: nothing can be said: {run.detail}\nTo repeat it: {again}{advice}",
                     pytrace=False)
     small = run.shrink(max_runs=150).run.replace(command=again)
     if item.config.getoption("usepdb", False):
@@ -323,6 +413,8 @@ def pytest_runtest_makereport(item: Any, call: Any) -> Any:
     report = outcome.get_result()
     if call.when == "call" and report.passed and _is_marked_late(item):  # by the test itself
         report.outcome, report.longrepr = "failed", _LATE_MARKER
+    if call.when == "call" and _is_unconnected in item.stash:
+        report.synchrodb_is_unconnected = True  # xdist passes a report's attributes on
     violations = item.stash.get(_violations, None)
     if call.when != "call" or not report.failed or violations is None or violations.last is None:
         return
@@ -343,6 +435,15 @@ def pytest_runtest_makereport(item: Any, call: Any) -> Any:
     if command:
         lines.append(f"reproduce: {command}")
     report.sections.append(("SynchroDB", "\n".join(lines)))
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Counts the tests of a suite that no fault could reach."""
+    count = sum(hasattr(report, "synchrodb_is_unconnected")
+                for report in terminalreporter.stats.get("passed", []))
+    if count:
+        terminalreporter.write_line(f"synchrodb: {count} test{'s' * (count > 1)} opened no "
+                                    "connection, and so ran for only one seed")
 
 
 def _kept(item: Any, run: Any) -> Path:

@@ -9,6 +9,7 @@ import random
 _MODULES = ("django.test", "django.test.runner", "django.urls", "django.utils.log",
             "django.core.management.commands.migrate", "django.core.management.commands.check",
             "django.core.management.commands.createcachetable", "django.core.serializers.json",
+            "django.core.serializers.pyyaml", "django.core.serializers.xml_serializer",
             "django.core.mail", "django.db.backends.sqlite3.base", "django.views.debug",
             "django.template.defaulttags", "django.template.loader_tags", "django.contrib.auth",
             "django.contrib.auth.hashers", "django.contrib.auth.password_validation")

@@ -12,6 +12,7 @@ import gc
 import importlib.metadata
 import inspect
 import io
+import itertools
 import os
 import sys
 import tempfile
@@ -21,12 +22,19 @@ from typing import Any
 
 import pytest
 
+from . import hashes
 from .reports import reporter
 
 #: The name of the plugin by which a session knows that it runs in the simulator.
 INSIDE = "synchrodb-inside"
 #: Begins the line by which a test says that its parameters have other ids in the simulator.
 RENAMED = "pytest collects this test under another id here: "
+#: The line by which a process says that its test has ended without any use of the network.
+UNCONNECTED = "this test has opened no connection"
+#: The actions of a process on greenlets that reach no other process.
+_LOCAL_ACTIONS = ("print", "denied", "resolved", "failure")
+#: The audit events by which a process under the supervisor begins to use the network.
+_NETWORK_EVENTS = ("socket.connect", "socket.bind", "socket.sendto")
 #: The simulator itself records output, and reports what threads and finalizers raise.
 _OWN_ARGUMENTS = ("-s", "-p", "no:threadexception", "-p", "no:unraisableexception", "-o",
                   "log_file=", "-W", "ignore::pytest.PytestAssertRewriteWarning")
@@ -78,6 +86,12 @@ def _quick_start() -> Iterator[None]:
         gc.collect()
 
 
+def _renumber(stage: int) -> None:
+    """Gives the hashes and ids of objects a fixed start in each stage of a session. pytest uses up
+    more or fewer of them with its command line, which is another when a failure is repeated."""
+    vars(hashes).update(_numbers=itertools.count(stage << 32))
+
+
 @dataclass(frozen=True)
 class PytestItem:
     """The test `nodeid` of `file`, in a session that was started in `folder` with `arguments`.
@@ -96,7 +110,7 @@ class PytestItem:
         return self.name
 
     def __call__(self) -> None:
-        session = _Session(self)
+        session, network = _Session(self), _NetworkWatch()
         end = self.arguments.index("--") if "--" in self.arguments else len(self.arguments)
         cache = os.path.join(tempfile.gettempdir(), "pytest-cache")
         os.chdir(self.folder)
@@ -107,6 +121,44 @@ class PytestItem:
         if not session.has_run:
             said = f"pytest did not run {self.nodeid} in the simulator:\n{terminal.getvalue()}"
             reporter.fail(ImportError(said))
+        elif not network.is_used():
+            print(UNCONNECTED, flush=True)
+
+
+class _NetworkWatch:
+    """Notes whether this process uses the network. A run's events cannot tell: they omit a
+    connection that carried no command, perhaps because a fault came first."""
+
+    def __init__(self) -> None:
+        self._is_used = False
+        if reporter.has_stand_ins:
+            self._before_step, reporter.before_step = reporter.before_step, self._on_step
+        else:
+            sys.addaudithook(self._audit)
+
+    def is_used(self) -> bool:
+        """Whether it has been used so far."""
+        return self._is_used or any(action[0] not in _LOCAL_ACTIONS for action in reporter.actions)
+
+    def _on_step(self) -> None:
+        self._is_used = self.is_used()
+        self._before_step()
+
+    def _audit(self, event: str, _: Any) -> None:
+        self._is_used |= event in _NETWORK_EVENTS
+
+
+class _Selection:
+    """The plugin that leaves out the file's other tests, which may have thousands of parameters."""
+
+    def __init__(self, item: PytestItem) -> None:
+        self._item = item
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_pycollect_makeitem(self, collector: Any, name: str, obj: Any) -> list[Any] | None:
+        is_other = (inspect.isfunction(obj) and name != self._item.name
+                    and name not in self._item.nodeid and collector.istestfunction(obj, name))
+        return [] if is_other else None
 
 
 class _Session:
@@ -120,18 +172,25 @@ class _Session:
         self.start = contextlib.ExitStack()
         self._item, self._folder, self._output = item, os.getcwd(), sys.stdout
 
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_load_initial_conftests(self) -> Any:
+        _renumber(stage=1)
+        yield
+
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_cmdline_main(self, config: Any) -> Any:
         vars(config.option).update(_OUTER_OPTIONS, pyargs=False)
         config.args = [self._item.file]
         yield
 
-    @pytest.hookimpl(tryfirst=True)
-    def pytest_pycollect_makeitem(self, collector: Any, name: str, obj: Any) -> list[Any] | None:
-        """Leaves out the file's other tests, which may have thousands of parameters."""
-        is_other = (inspect.isfunction(obj) and name != self._item.name
-                    and name not in self._item.nodeid and collector.istestfunction(obj, name))
-        return [] if is_other else None
+    def pytest_sessionstart(self, session: Any) -> None:
+        # The plugin that is registered last is asked first, even before pytest-asyncio.
+        session.config.pluginmanager.register(_Selection(self._item))
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_collection(self) -> Any:
+        _renumber(stage=2)
+        yield
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, items: list[Any]) -> None:
@@ -142,6 +201,7 @@ class _Session:
     def pytest_runtest_protocol(self, item: Any) -> Any:
         self.has_run = True
         self.start.close()
+        _renumber(stage=3)
         os.chdir(self._folder)
         with contextlib.redirect_stdout(self._output):
             if item.nodeid != self._item.nodeid:
