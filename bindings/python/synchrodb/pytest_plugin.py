@@ -49,7 +49,7 @@ from . import _core
 from .forms import Seeds, seeds_of
 
 _DEFAULT_SEEDS = 10
-_APP_FIELDS = ("services", "machines", "setup", "check", "cpu_limit")
+_APP_FIELDS = ("services", "machines", "actions", "setup", "check", "cpu_limit")
 #: Seconds. Before its first wait, a test's process imports the project and may migrate a database.
 _CPU_LIMIT = 60.0
 _LATE_MARKER = ("synchrodb_app: the marker was added after the test's setup had begun, too late to "
@@ -250,10 +250,9 @@ def _runs(item: Any, test: Any, plans: list[Any],
 
 def _has_not_connected(test: Any, run: Any) -> bool:
     """Of the test itself, whatever the services and the setup of its suite did."""
-    from .apps.driver import process_names
     from .guests.python.pytest_item import UNCONNECTED
 
-    name = process_names(test.workload)[0]
+    name = test.workload.members[0].name
     events = [event for event in run.events if event.process == name]
     # The test cannot see the connections of a C extension or of a command that it starts.
     return (all(event.kind in ("output", "fault", "notice") for event in events)
