@@ -1,7 +1,7 @@
 # The Python package, as built: a ctest of each file.
 set(of_real_servers two_worlds cluster client real_bad_input real_shards command_line guide
     own_cluster systems real_app maelstrom promises real_files recovery maelstrom_verdicts
-    calibration_servers)
+    calibration_servers operators)
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
 foreach(file ${files})
   string(REPLACE "_test.py" "" subject ${file})
@@ -22,5 +22,6 @@ label(long python.app_libraries python.browser)
 set_tests_properties(python.app_libraries PROPERTIES TIMEOUT 7200 FIXTURES_REQUIRED npm)
 # For their long tests.
 set_tests_properties(python.one_seed PROPERTIES TIMEOUT 3600)
-set_tests_properties(python.simulated_systems python.calibration_servers PROPERTIES TIMEOUT 7200)
+set_tests_properties(python.simulated_systems python.calibration_servers
+                     python.client_libraries python.network_bugs PROPERTIES TIMEOUT 7200)
 alone(python.speed python.browser)

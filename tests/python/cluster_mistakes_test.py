@@ -16,7 +16,7 @@ from synchrodb.backends.cluster_workload import ClusterInterpreter, Report
 from synchrodb.checkers.corruption import workload_verdict
 from synchrodb.checkers.outages import recovered
 from synchrodb.checkers.stats import stats
-from synchrodb.servers import simulated_sockets
+from synchrodb.hosting import network
 from synchrodb.workloads import Outcome, read, transaction, write
 from synchrodb.workloads.interpreter import Interpreter
 
@@ -260,7 +260,7 @@ def test_a_flood_over_the_network_is_unknown(monkeypatch):
             self.nodes[1].call("SETRANGE", "big", 200_000, "x")
             self.connection = connection_to(self.nodes[1], b"GET big\r\n")
 
-    monkeypatch.setattr(simulated_sockets, "MAX_UNASKED_BYTES", 100_000)
+    monkeypatch.setattr(network, "MAX_UNASKED_BYTES", 100_000)
     run = SHORT.simulate(system=Flooding())
     assert run.verdict == "unknown" and "n1 floods a client" in run.detail
 
@@ -300,20 +300,16 @@ def test_an_endless_loop_of_a_server_ends_at_the_clusters_cpu_limit():
 
 
 @simulates
-def test_a_driver_in_c_is_refused_or_suspected():
-    class Native(Redis):
-        def ready(self, node):
-            import psycopg2.extras
-            return psycopg2.connect(node.address)
-
+def test_a_start_that_fails_shows_the_whole_log_and_the_last_reply():
     class Never(Redis):
         def ready(self, node):
-            return False
+            return node.call("ECHO", "not yet") == "now"
 
-    with pytest.raises(sdb.Unsupported, match="Native.ready uses psycopg2"):
-        SHORT.simulate(system=Native())
-    with pytest.raises(sdb.ClusterError, match="is ready: not within 1 s .*written in C"):
-        SHORT.simulate(system=Never(timeout=1))
+    with pytest.raises(sdb.ClusterError, match="is ready: not within 1 s") as raised:
+        SHORT.simulate(system=Never("seq -f 'line %g' 100; sleep 999", timeout=1))
+    said = str(raised.value)
+    assert "line 1\n" in said and "line 100" in said and "written in C" not in said
+    assert "the last reply, of n1 to ECHO" in said and "not yet" in said
 
 
 @pytest.mark.parametrize("run", [SHORT.on, pytest.param(

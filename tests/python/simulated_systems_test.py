@@ -397,8 +397,7 @@ def locked():
     ({"nemesis": nemesis.app_kill(at=1)}, sdb.InvalidInput, "app-kill"),
     ({"strategy": "pct"}, sdb.Unsupported, "strategy"),
     ({"options": {"lease": 1}}, sdb.Unsupported, "options: lease"),
-    ({"invariants": [sdb.invariant(print, every=1)]}, sdb.Unsupported, "invariants"),
-], ids=range(9))
+], ids=range(8))
 def test_what_would_have_no_effect_is_refused(change, error, words):
     with pytest.raises(error, match=words):
         SHORT.replace(**{"system": Redis(), **change})

@@ -513,6 +513,8 @@ class Lists(CliTest):
                 done = sim("run", "--seed", 1, "--time", "10ms", "--beyond-budget", "--faults", word)
                 if fault["family"] == "application":
                     self.assertIn("needs an application", done.stderr)
+                elif fault["family"] == "operator":
+                    self.assertIn("needs a system that has actions", done.stderr)
                 else:
                     self.assertIn(done.returncode, (0, 1, 3), word + done.stderr)
         for option in json.loads(sim("list", "options", "--json").stdout):

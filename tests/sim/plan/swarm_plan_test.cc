@@ -33,6 +33,10 @@ std::set<std::string> faults_of(const Plan& plan) {
   return names;
 }
 
+bool is_of_users_code(const FaultSpec& spec) {
+  return spec.family == "application" || spec.family == "operator";
+}
+
 std::string family_of(const std::string& fault) {
   return std::string(spec_of(*find_fault(fault)).family);
 }
@@ -95,7 +99,7 @@ TEST(Swarm, EveryFaultIsInSomePlansAndOutOfMost) {
   }
   for (const FaultSpec& spec : fault_table()) {
     if (spec.family == "shards" || spec.family == "code" || spec.family == "beyond") continue;
-    if (spec.family == "application" || spec.family == "outage") continue;
+    if (is_of_users_code(spec) || spec.family == "outage") continue;
     const std::uint64_t count = seen[std::string(spec.name)];
     EXPECT_GT(count, kPlans / 25) << spec.name;
     // One coin for the family, one for the fault.
@@ -118,7 +122,7 @@ TEST(Swarm, NothingBeyondTheBudgetUnlessAskedFor) {
   for (const FaultSpec& spec : fault_table()) {
     if (spec.family == "code" || spec.family == "shards") continue;  // these plans have one group
     if (spec.family == "outage") continue;
-    EXPECT_EQ(seen.contains(std::string(spec.name)), spec.family != "application") << spec.name;
+    EXPECT_EQ(seen.contains(std::string(spec.name)), !is_of_users_code(spec)) << spec.name;
   }
 }
 

@@ -8,18 +8,11 @@ from pathlib import Path
 
 from ..display.markup import escaped, write_page
 from ..guests.endings import Sources, library_place, place
+from .excerpts import Row, excerpt, is_routine, remark, shortened
 from .key_history import key_histories
 from .transcript import Event, fold_transactions
 
-#: Events shown before and after each one that is out of the ordinary, and at the end.
-_CONTEXT = 4
-_MAX_KEY_EVENTS = 48
-_MAX_KEY_HISTORY = 12
 _MAX_PAGE_EVENTS = 5_000
-#: A reply that takes longer is late, unless its command is meant to wait.
-_LATE_NS = 100_000_000
-_BLOCKING = {"blpop", "brpop", "blmove", "blmpop", "brpoplpush", "bzpopmin", "bzpopmax", "bzmpop",
-             "xread", "xreadgroup", "wait"}
 #: Lock tokens and the hashes of scripts are shown by their ends.
 _TOKEN = re.compile(r"\b([0-9a-f]{8})[0-9a-f]{20,}([0-9a-f]{4})\b")
 _MAX_WIDTH = 120
@@ -41,78 +34,8 @@ border-left:1px solid #ddd;overflow-wrap:anywhere}
 .sdb-app summary{cursor:pointer;margin:1em 0}"""
 
 
-def remark(event: Event) -> str:
-    """What is out of the ordinary about a command; empty: nothing."""
-    if event.kind != "command":
-        return ""
-    if event.reply is None:
-        return f"no reply: {event.note}" if event.note else "no reply yet"
-    took = (event.end or event.time) - event.time
-    late = took > _LATE_NS and event.words[0].lower() not in _BLOCKING
-    return "; ".join(filter(None, [f"the reply took {took / 1e9:.3f} s" * late, event.note]))
-
-
 def _concerns_all(event: Event) -> bool:
     return event.kind == "fault" or not event.process
-
-
-def _is_routine(event: Event) -> bool:
-    return event.is_handshake and not remark(event)
-
-
-def _key_positions(events: list[Event]) -> list[int]:
-    """The faults, the odd commands and the end, each with the events around it."""
-    has_faults = any(event.kind == "fault" for event in events)
-    chosen = set(range(len(events))[-(_CONTEXT if has_faults else _MAX_KEY_EVENTS):])
-    for position, event in enumerate(events):
-        if event.kind not in ("fault", "notice") and not (remark(event) and event.end is not None):
-            continue
-        chosen.update(range(max(0, position - _CONTEXT), min(len(events), position + _CONTEXT + 1)))
-        # What the same thread or process did last and next may be far away.
-        own = [at for at, other in enumerate(events) if other.kind == "command"
-               and (other.lane == event.lane if event.thread else other.process == event.process)]
-        chosen.update([at for at in own if at < position][-2:])
-        chosen.update([at for at in own if at > position][:2])
-    return sorted(chosen)[-_MAX_KEY_EVENTS:]
-
-
-def _without_polling(events: list[Event]) -> list[int]:
-    """The positions of all events but commands that repeat, with the same reply, while nothing new
-    happens. The last few are always kept."""
-    last_seen: dict[tuple[object, ...], int] = {}
-    last_new = 0
-    kept = []
-    for position, event in enumerate(events):
-        gist = event.lane, event.text, event.reply
-        if gist not in last_seen or event.kind != "command" or remark(event):
-            last_new = position
-        if last_seen.get(gist, -1) < last_new or position >= len(events) - _CONTEXT:
-            kept.append(position)
-        last_seen[gist] = position
-    return kept
-
-
-def _excerpt(events: list[Event]) -> list[Event | int]:
-    kept = _without_polling(events)
-    return _with_gaps(events, [kept[at] for at in _key_positions([events[at] for at in kept])])
-
-
-def _shortened(history: list[Event]) -> list[Event | int]:
-    """The end of a key's history, and the part around its last expiry."""
-    kept = _without_polling(history)
-    expiries = [order for order, at in enumerate(kept) if history[at].kind == "notice"]
-    around = kept[max(0, expiries[-1] - _CONTEXT):expiries[-1] + _CONTEXT + 1] if expiries else []
-    return _with_gaps(history, sorted({*around, *kept[len(around) - _MAX_KEY_HISTORY:]}))
-
-
-def _with_gaps(events: list[Event], positions: list[int]) -> list[Event | int]:
-    """The events at some positions, and between them how many are left out."""
-    rows: list[Event | int] = []
-    for previous, position in zip([-1, *positions], positions):
-        if position > previous + 1:
-            rows.append(position - previous - 1)
-        rows.append(events[position])
-    return rows
 
 
 class AppExplanation:
@@ -128,10 +51,12 @@ class AppExplanation:
         self.violated, self.detail, self.reproduce = violated, detail, reproduce
         self.events = events
         in_detail = {line.strip() for line in detail.splitlines()}  # a program's last words
-        self._told = [event for event in fold_transactions(events) if not _is_routine(event)
+        self._told = [event for event in fold_transactions(events) if not is_routine(event)
                       and not (event.kind == "output" and event.text.strip() in in_detail)]
         self._sources = sources
         self._names_servers = len({event.server for event in self._told} - {0}) > 1
+        begun = dict.fromkeys(event.transaction for event in events if event.transaction)
+        self._transactions = {number: order for order, number in enumerate(begun, 1)}
 
     @property
     def can_debug(self) -> bool:
@@ -140,11 +65,12 @@ class AppExplanation:
         return any(re.search(rf"(?m)^(In |  ){re.escape(name)}([/:]| waits|$)", self.detail)
                    for name in on_greenlets)
 
-    def _sections(self) -> dict[str, list[Event | int]]:
+    def _sections(self) -> dict[str, list[Row]]:
         """Rows by their heading: what happened, and then the history of single keys."""
-        sections = {"What happened": _excerpt(self._told)}
+        message = self.detail.partition("\n")[0].partition(": ")[2]
+        sections = {"What happened": excerpt(self._told, message)}
         for key, history in key_histories(self.events, self.detail).items():
-            sections[f"The key {key}"] = _shortened(history)
+            sections[f"The key {key}"] = shortened(history)
         return sections
 
     def _faults(self) -> list[str]:
@@ -166,9 +92,11 @@ class AppExplanation:
                        for each in whole)
 
     def _origin(self, event: Event) -> str:
-        """The library that sent a command, and the server that it went to."""
+        """The library that sent a command, the server that it went to, and its transaction."""
         parts = [f"in {library_place(event.library)}" if event.library is not None else "",
-                 f"server n{event.server}" if event.server and self._names_servers else ""]
+                 f"server n{event.server}" if event.server and self._names_servers else "",
+                 event.peer,
+                 f"transaction {self._transactions[event.transaction]}" if event.transaction else ""]
         return ", ".join(filter(None, parts))
 
     def _lines(self, event: Event, width: int) -> list[str]:
@@ -178,7 +106,7 @@ class AppExplanation:
         where = "" if event.site is None else place(event.site)
         margin = f"{time}{event.lane:{width}}  {where:14}  "
         line = margin + _words(event)
-        if event.reply is not None:
+        if _has_reply(event):
             line += f" -> {event.reply}"
         if origin := self._origin(event):
             line += f"  ({origin})"
@@ -186,8 +114,7 @@ class AppExplanation:
         return [line, *([f"{' ' * len(margin)}^ {odd}"] if odd else [])]
 
     def _cell(self, event: Event) -> str:
-        reply = "" if event.reply is None else (
-            f' <code class="reply">→ {escaped(event.reply)}</code>')
+        reply = f' <code class="reply">→ {escaped(event.reply or "")}</code>' * _has_reply(event)
         odd = remark(event)
         source = "" if event.site is None else self._sources.cited(event.site)
         return (f'<td class="{"odd" if odd else ""}"><code>{escaped(_words(event))}</code>{reply}'
@@ -195,7 +122,7 @@ class AppExplanation:
                 f"<small>{escaped(source)}</small>"
                 f"<small>{escaped(self._origin(event))}</small></td>")
 
-    def _table(self, rows: list[Event | int]) -> str:
+    def _table(self, rows: list[Row]) -> str:
         lanes = list(dict.fromkeys(row.lane for row in rows
                                    if isinstance(row, Event) and not _concerns_all(row))) or [""]
         body = []
@@ -214,7 +141,7 @@ class AppExplanation:
 
     def _markup(self, everything: bool) -> str:
         headline, _, rest = self.detail.partition("\n")
-        last: list[Event | int] = list(self.events[-_MAX_PAGE_EVENTS:])
+        last: list[Row] = list(self.events[-_MAX_PAGE_EVENTS:])
         which = "All" if len(last) == len(self.events) else "The last"
         more = (f"<details><summary>{which} {len(last):,} events</summary>{self._table(last)}"
                 "</details>" if everything else "")
@@ -240,8 +167,15 @@ class AppExplanation:
         return self._markup(False)
 
 
+def _has_reply(event: Event) -> bool:
+    """In other protocols than Redis', an empty reply means that none was due."""
+    return bool(event.reply) or event.reply is not None and event.protocol == "redis"
+
+
 def _words(event: Event) -> str:
     prefix = {"output": "prints: ", "message": "receives "}.get(event.kind, "")
     text = _TOKEN.sub(r"\1…\2", event.text)
-    is_whole = len(text) <= _MAX_WIDTH or event.connection and text.lower().startswith("multi; ")
+    # The other decoders have shortened what is long.
+    is_whole = len(text) <= _MAX_WIDTH or event.protocol != "redis" or (
+        event.connection and text.lower().startswith("multi; "))
     return prefix + (text if is_whole else text[:_MAX_WIDTH - 1] + "…")

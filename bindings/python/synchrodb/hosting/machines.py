@@ -145,6 +145,8 @@ class HostedMachines:
         if process.life is None:
             process.has_failed = False
             process.lives += 1
+            process.is_booting = process.role == "machine" or bool(
+                self.plan.machines[process.index].ports)
             process.life = self.hosts.start(process, self.host)
         news, process.news = process.news, []
         for each in news:
@@ -156,8 +158,7 @@ class HostedMachines:
             if kind == "failure":
                 self._on_failure(process, facts[0])
             elif kind == "print":
-                if not process.is_agent:
-                    self.events.append(Event("output", self.now, facts[0], process.name, *facts[1:]))
+                self._on_print(process, *facts)
             elif kind == "denied":
                 self.denied.setdefault(facts[0], endings.Sources(process.guest).cited(facts[1]))
             else:
@@ -166,6 +167,11 @@ class HostedMachines:
                 return
         if ending is not None:
             self._on_ending(process, ending)
+
+    def _on_print(self, process: Process, text: str, *place: Any) -> None:
+        if not process.is_agent:
+            self.events.append(Event("output", self.now, text, process.name, *place))
+            self.events[-1].routine = process.is_booting
 
     def _take_report(self, process: Process, _: int) -> Callable[[bytes], None]:
         """Serves a connection on which a process under the supervisor reports a failure."""

@@ -25,6 +25,7 @@ from .tape import Tape
 #: A connection has no flow control, so what a server sends an agent unasked has a limit.
 MAX_UNASKED_BYTES = 64 << 20
 _BROKEN = "its connection broke; it may have run"
+_ENDS = ("ended", "reset", "refused")
 _GAVE_UP = "the program gave up waiting; it may have run"
 #: A test that dials a lower port, such as 1, wants to see its client fail.
 _FIRST_USER_PORT = 1024
@@ -149,9 +150,9 @@ class Network:
             self.exchanges += process.role != "machine"
         if connection.log is not None:
             connection.log.received(self._now, data)
-            if state == "refused" and not isinstance(connection.log, ConnectionLog):
-                self._note_refusal(connection)
-            if state in ("ended", "reset", "refused"):
+            if state in _ENDS and isinstance(connection.log, TrafficLog):
+                connection.log.broke(self._now, state, is_expected=connection.is_ending)
+            elif state in _ENDS:
                 connection.log.ended(self._now, _BROKEN)
             elif connection.is_ending and isinstance(connection.log, ConnectionLog):
                 self.end(process, number)
@@ -367,10 +368,5 @@ class Network:
         connection = _Connection(listener, next(self._accepted), ("", port))
         self._connections.setdefault(listener, {})[connection.number] = connection
         self._attach(connection, socket)
+        listener.is_booting = False
         _tell(connection, "accepted", str(port).encode())
-
-    def _note_refusal(self, connection: _Connection) -> None:
-        if not connection.process.is_agent:
-            peer = connection.server.name if connection.server else f"n{connection.node}"
-            self._events.append(Event("message", self._now, "a refusal of its connection",
-                                      connection.process.name, peer=peer, protocol="other"))

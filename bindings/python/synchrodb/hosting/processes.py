@@ -71,6 +71,8 @@ class Process:
         self.life: Life | None = None
         self.lives = 0
         self.done = False
+        #: Whether it is a server that has not had a client in its present life.
+        self.is_booting = False
         #: Whether it was sent SIGTERM, after which any exit status is right.
         self.is_stopping = False
         #: If a fault has sent that signal: for how many nanoseconds it then stays down.

@@ -14,8 +14,9 @@ _HANDSHAKE = {"hello", "client", "select", "auth"}
 @dataclass
 class Event:
     """One line of a run. `kind`: `"command"`, `"message"` (which a server sends unasked),
-    `"output"`, `"fault"`, or `"notice"` (of what else befalls a process). `site`: the program's
-    line. `library`: the line of the library that sent a command for it.
+    `"connection"` (which a server has refused or closed), `"output"`, `"fault"`, or `"notice"` (of
+    what else befalls a process). `site`: the program's line. `library`: the line of the library
+    that sent a command for it.
 
     Times are nanoseconds of the run. `end`: when a command's reply reached its process, or its
     connection ended. `reply` is None without one; `note` then says why.

@@ -25,6 +25,9 @@ _UNDECIDED = re.compile(rb"(?s)\*|[A-Z-]{1,20}(?: \S{0,1000}(?: [HTP/1]{0,6})?)?
                         rb"|\0|\0\0.{0,2}|\0\0..(?:\0|\0\x03\0?|\x04|\x04\xd2\x16?)")
 #: Decoders copy what is left of a piece after a message, so long pieces are split.
 _MAX_PIECE = 32_768
+_LONG_IDLE_NS = 100_000_000
+_BREAKS = {"ended": "{} closed the connection", "reset": "a reset broke the connection to {}",
+           "refused": "{} refused the connection"}
 
 
 def _http_decoder(exchange: Exchange) -> HttpDecoder:
@@ -56,6 +59,9 @@ class TrafficLog:
         #: What has been sent while the protocol is not known.
         self._opening = b""
         self._has_ended = False
+        #: When bytes last passed, and for how long none had before the open requests.
+        self._active_at: int | None = None
+        self._idle = 0
 
     @property
     def awaited(self) -> Event | None:
@@ -79,6 +85,9 @@ class TrafficLog:
         if not data or self._has_ended:
             return
         self._exchange.now, self._exchange.writer = now, (thread, site, library)
+        if not self.owes_replies:
+            self._idle = self._silence(now)
+        self._active_at = now
         if self._decoder or self._redis:
             self._decode(data, is_sent=True)
             return
@@ -94,8 +103,26 @@ class TrafficLog:
             return
         if not (self._decoder or self._redis):
             self._begin("other")
-        self._exchange.now = now
+        self._exchange.now = self._active_at = now
+        self._idle = 0
         self._decode(data, is_sent=False)
+
+    def _silence(self, now: int) -> int:
+        return 0 if self._active_at is None else now - self._active_at
+
+    def broke(self, now: int, how: str, is_expected: bool = False) -> None:
+        """The other end has `"ended"`, `"reset"` or `"refused"` the connection. `is_expected`: the
+        process had ended its own side."""
+        if self._has_ended:
+            return
+        exchange, is_awaited = self._exchange, self.owes_replies
+        idle = self._idle if is_awaited else self._silence(now)
+        words = _BREAKS[how].format(exchange.peer) + (
+            f", which had been idle for {idle / 1e9:.3f} s" * (idle >= _LONG_IDLE_NS))
+        self.ended(now, words + "; it may have run" * (how != "refused"))
+        # Many servers close a connection right after their reply.
+        if not (is_awaited or is_expected) and (how != "ended" or idle >= _LONG_IDLE_NS):
+            exchange.tell(words, "notice" if how == "reset" else "connection").peer = ""
 
     def ended(self, now: int, why: str) -> None:
         """No more replies come. Open requests get `why` as their note."""

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import gc
 import http.client
 import os
 import random
@@ -19,32 +18,30 @@ from time import monotonic, sleep
 import pytest
 import redis
 import synchrodb as sdb
-from synchrodb import _core, _net
+from simulated_systems_test import SHORT, Redis, simulates
+from synchrodb import _net
 from synchrodb.servers.resp import Connection
-from synchrodb.servers.simulated_resp import SimulatedResp
-from synchrodb.servers.simulated_sockets import SimulatedNetwork
+from synchrodb.servers.socket_resp import SocketResp
 from synchrodb.servers.staging import Staging
-from synchrodb.servers.virtual_time import VirtualTime
 from synchrodb.workloads import ErrorReply
 
-NODE = ("n1", 7379)
+pytestmark = simulates
+NODE = ("n1", 7001)
+
+
+class Returned(Exception):
+    pass
 
 
 def in_simulator(function, seed=1):
-    """The function's result. It can connect to a simulated SynchroDB at NODE."""
-    results = []
-    with VirtualTime(object(), seed) as world:
-        network = SimulatedNetwork(world, {"n1": 1})
-        world.spawn(lambda: (sleep(3), results.append(function())))
+    """The function's result. It can connect to a simulated Redis at NODE."""
+    class Calling(Redis):
+        def form(self):
+            raise Returned(function())
 
-        def step(host, now):
-            network.receive(host.socket_changes())
-            deadline = world.run(now)
-            network.flush(host)
-            return None if results else deadline or now + 10**9
-
-        _core.run_application(sdb.Test(nodes=1, time_limit=30).plan(1), step)
-    return results[0]
+    with pytest.raises(Returned) as returned:
+        SHORT.simulate(seed, system=Calling())
+    return returned.value.args[0]
 
 
 def test_clocks_are_virtual_also_under_names_that_were_imported_before():
@@ -80,55 +77,31 @@ def test_the_seed_decides_random_numbers_and_leaves_those_of_the_tester_alone():
     assert random.getstate() == state
 
 
-def test_other_threads_keep_real_clocks_and_sockets_and_all_is_restored():
-    before = (time.sleep, sleep, socket.getaddrinfo, _net.Resp, dict(vars(socket.socket)))
-    asked, answered, seen = threading.Event(), threading.Lock(), []
-    answered.acquire()
+def test_threads_wait_for_each_others_locks_in_virtual_time():
+    def contend():
+        order, lock, began = [], threading.Lock(), monotonic()
 
-    def beside():
-        asked.wait()
-        with socket.socket() as real:
-            seen.extend([real.fileno(), time.time()])
-        answered.release()
+        def hold(name):
+            with lock:
+                threading.Event().wait(2)
+                order.append((name, round(monotonic() - began)))
 
-    thread = threading.Thread(target=beside)
-    thread.start()
-    began = time.time()
-    in_simulator(lambda: (asked.set(), answered.acquire()))
-    thread.join()
-    assert seen[0] > 0 and began <= seen[1] <= time.time()
-    assert before == (time.sleep, sleep, socket.getaddrinfo, _net.Resp, dict(vars(socket.socket)))
-    assert gc.isenabled()
+        threading.Thread(target=hold, args=["first"]).start()
+        sleep(1)
+        hold("second")
+        return order
+
+    assert in_simulator(contend) == [("first", 2), ("second", 4)]
 
 
-def test_greenlets_wait_for_each_others_locks_in_virtual_time():
-    order, locks = [], []
+def test_asyncio_and_subprocesses_run_in_virtual_time():
+    def wait():
+        began = monotonic()
+        asyncio.run(asyncio.sleep(20))
+        subprocess.run(["sleep", "30"], check=True)
+        return round(monotonic() - began)
 
-    def hold(name):
-        locks.append(threading.Lock())
-        with locks[0]:
-            threading.Event().wait(2)
-            order.append((name, round(monotonic())))
-
-    with VirtualTime(object(), 1) as world:
-        world.spawn(lambda: hold("first"))
-        world.spawn(lambda: (sleep(1), hold("second")))
-        now = 0
-        while now is not None:
-            now = world.run(now)
-    assert order == [("first", 2), ("second", 4)]
-
-
-def test_an_import_draws_nothing_from_the_run(tmp_path, monkeypatch):
-    (tmp_path / "draws_on_import.py").write_text("import random; random.random()")
-    monkeypatch.syspath_prepend(tmp_path)
-
-    def draw():
-        import draws_on_import  # noqa: F401
-
-        return random.random()
-
-    assert in_simulator(draw) == in_simulator(draw)
+    assert in_simulator(wait) == 50
 
 
 def test_a_notebook_keeps_its_event_loop():
@@ -142,7 +115,7 @@ def test_a_notebook_keeps_its_event_loop():
 def test_redis_clients_reach_a_simulated_node():
     def talk():
         redis.Redis(*NODE).set("k", "v")
-        with Connection("n1:7379") as connection:
+        with Connection("n1:7001") as connection:
             replies = [connection.call(["MGET", "k", "other"]), connection.call(["INCR", "k"]).code]
             with pytest.raises(sdb.Timeout):
                 connection.call(["BLPOP", "empty", 0], timeout=2)
@@ -193,23 +166,19 @@ def test_http_client_gets_the_errors_of_a_real_connection():
     assert in_simulator(talk)
 
 
-@pytest.mark.parametrize("escape, words", [
-    (lambda port: socket.create_connection(("127.0.0.1", port)), "a connection to 127.0.0.1"),
-    (lambda port: Connection(f"127.0.0.1:{port}"), "a connection to 127.0.0.1"),
-    (lambda port: sdb.Client([f"127.0.0.1:{port}"]), "typed client"),
-    (lambda _: socket.socket(type=socket.SOCK_DGRAM), "a socket other than a TCP client's"),
-    (lambda _: socket.socket().listen(), "socket.listen"),
-    (lambda _: threading.Thread(target=print).start(), "starting a thread"),
-    (lambda _: subprocess.run(["true"]), "starting a process"),
-    (lambda _: socket.create_connection(NODE).fileno(), "a socket's descriptor"),
-], ids=range(8))
-def test_what_would_escape_is_refused_by_name_even_if_the_code_catches_it(escape, words):
+@pytest.mark.parametrize("escape", [
+    lambda port: socket.create_connection(("127.0.0.1", port)),
+    lambda port: Connection(f"127.0.0.1:{port}"),
+    lambda port: subprocess.run(["redis-cli", "-h", "127.0.0.1", "-p", str(port), "PING"])],
+    ids=range(3))
+def test_no_connection_leaves_the_simulator_even_if_the_code_catches_its_error(escape):
     def attempt():
         with contextlib.suppress(Exception):
-            escape(listener.getsockname()[1])
+            escape(port)
 
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        with pytest.raises(sdb.Unsupported, match=words):
+        port = listener.getsockname()[1]
+        with pytest.raises(sdb.Unsupported, match=f"a connection to .*:{port}"):
             in_simulator(attempt)
         assert select.select([listener], [], [], 0)[0] == []
 
@@ -226,7 +195,7 @@ def test_the_simulators_redis_client_reads_replies_as_the_real_one_does(reply):
 
     results = []
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        for kind in (_net.Resp, SimulatedResp):
+        for kind in (_net.Resp, SocketResp):
             server = threading.Thread(target=serve)
             server.start()
             client = kind(f"127.0.0.1:{listener.getsockname()[1]}", ErrorReply, 60)
@@ -251,5 +220,5 @@ def test_a_machine_gets_its_own_files_and_each_again_only_after_a_write():
     (staging.folder / "node-2/link").symlink_to("conf")
     with pytest.raises(sdb.Unsupported, match="node-2/link is a link"):
         staging.changes_for("node-2")
-    staging.remove()
+    staging.close()
     assert not staging.folder.exists()

@@ -1,0 +1,96 @@
+"""Common bugs between services, databases and brokers are found, and their mended twins pass."""
+
+import importlib.util
+import runpy
+import shutil
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+import synchrodb as sdb
+from synchrodb.guests import traced
+
+pytestmark = [pytest.mark.skipif(bool(traced.unavailable()), reason=traced.unavailable()),
+              pytest.mark.filterwarnings("error::synchrodb.NotRepeatable")]
+
+PROGRAMS = Path(__file__).parent / "programs" / "network"
+
+
+class Bug(NamedTuple):
+    """`told`: what its explanation says. `mend`: replacements that make the twin."""
+
+    needs: str
+    cause: str
+    told: list[str]
+    mend: dict[str, str]
+    seeds: int = 100
+
+
+BUGS = {
+    "payments": Bug("flask requests", "AssertionError", ["POST /charges", "it may have run"], {
+        'order}, timeout=2)': 'order}, timeout=2, headers={"Idempotency-Key": order})',
+        'charges.append(flask.request.json["order"])':
+            'charges.extend({flask.request.headers["Idempotency-Key"]} - {*charges})'}),
+    "jobs": Bug("psycopg2", "AssertionError", ["UPDATE jobs", "db, transaction"], {
+        "LIMIT 1": "LIMIT 1 FOR UPDATE SKIP LOCKED"}),
+    "outbox": Bug("psycopg2", "AssertionError", ["INSERT INTO outbox", "COMMIT"], {
+        " WHERE id > (SELECT position FROM relay) ORDER BY id": " ORDER BY id FOR UPDATE",
+        "UPDATE relay SET position = %s": "DELETE FROM outbox WHERE id = %s",
+        'cursor.execute("INSERT INTO outbox (event) VALUES (%s) ON CONFLICT DO NOTHING RETURNING id",':
+            'cursor.execute("WITH new AS (INSERT INTO orders VALUES (%s) ON CONFLICT DO NOTHING "\n'
+            '"RETURNING name) INSERT INTO outbox (event) SELECT name FROM new",'}),
+    "sensor": Bug("httpx uvicorn", "RemoteProtocolError", ["PUT /readings", "had been idle for"], {
+        "httpx.NetworkError, httpx.TimeoutException": "httpx.TransportError"}),
+    "guest_list": Bug("etcd3", "AssertionError", ["cut off"], {
+        'etcd.put("guests", " ".join([*guests, guest]))':
+            'does = etcd.transactions\n'
+            '        if not etcd.transaction([does.value("lock") == str(lease.id)],\n'
+            '                                [does.put("guests", " ".join([*guests, guest]))], [])[0]:\n'
+            '            return False'}),
+    "receipts": Bug("psycopg2", "AssertionError", ["UPDATE 0", "COMMIT"], {
+        '    insist(tasks.rpush, "tasks", order)\n': "",
+        '        time.sleep(0.2)': '        insist(tasks.rpush, "tasks", f"order-{number}")\n'
+                                   '        time.sleep(0.2)'}),
+    "mailer": Bug("pika", "AssertionError", ["CONNECTION_FORCED"], {
+        "            break": "            time.sleep(1)"}, seeds=20),
+}
+
+
+@pytest.fixture
+def load(tmp_path, monkeypatch):
+    """Gives the test of a program with the default faults."""
+    shutil.copytree(PROGRAMS, tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.syspath_prepend(tmp_path)
+
+    def load(name, mend):
+        if missing := [each for each in BUGS[name].needs.split()
+                       if not importlib.util.find_spec(each)]:
+            pytest.skip(f"{missing[0]} is missing")
+        text = (file := tmp_path / f"{name}.py").read_text()
+        for old, new in mend.items():
+            assert text.count(old) == 1, old
+            text = text.replace(old, new)
+        file.write_text(text)
+        return sdb.Test(workload=runpy.run_path(file)["app"], nemesis=sdb.nemesis.app_swarm())
+
+    return load
+
+
+def names(*light):
+    return [pytest.param(name, marks=[] if name in light else [pytest.mark.long]) for name in BUGS]
+
+
+@pytest.mark.parametrize("name", names("payments"))
+def test_the_default_faults_find_the_bug_and_it_is_explained(name, load):
+    runs = map(load(name, {}).simulate, range(100))
+    failure = next(run for run in runs if not run.ok)
+    assert failure.violated and failure.cause.startswith(BUGS[name].cause), failure.detail
+    story = failure.shrink(max_runs=10).explain().text
+    assert all(words in story for words in BUGS[name].told), story
+
+
+@pytest.mark.parametrize("name", names())
+def test_the_mended_twin_passes(name, load):
+    done = sdb.campaign(load(name, BUGS[name].mend), range(BUGS[name].seeds))
+    assert done.verdict == "ok", str(done)
