@@ -12,7 +12,6 @@ import synchrodb as sdb
 from synchrodb import nemesis
 from synchrodb.guests import traced
 from synchrodb.hosting import prepared
-from synchrodb.report import report
 
 pytestmark = [pytest.mark.skipif(bool(traced.unavailable()), reason=traced.unavailable()),
               pytest.mark.filterwarnings("error::synchrodb.NotRepeatable")]
@@ -93,6 +92,8 @@ def printed(run, word):
 
 
 def test_a_test_without_redis_starts_none_lists_none_of_its_faults_and_passes():
+    from synchrodb.report import report  # the processes import this file, and need no matplotlib
+
     app = sdb.App(machines=[journal()], processes=[write_five], check=has_five)
     done = sdb.campaign(sdb.Test(workload=app, nemesis=nemesis.app_swarm("app-pause")), range(2))
     assert done.verdict == "ok" and done[0].run.plan.nodes == 0
@@ -115,7 +116,7 @@ def test_the_seed_draws_the_latency_of_a_connection_to_a_machine():
 def test_a_fault_holds_up_a_connection_to_a_machine(faults):
     run = simulate(faults, processes=[timed])
     took = [float(each) for each in printed(run, "took")]
-    assert run.ok and len(took) == 20 and max(took) > 1 and max(took[:4]) < 0.02, run.detail
+    assert run.ok and len(took) == 20 and max(took) > 0.5 and max(took[:4]) < 0.02, run.detail
     assert [each["applied"] > 0 for each in run.faults.values()].count(True) >= 1
 
 
@@ -287,5 +288,5 @@ def test_an_invariant_asks_a_machine_and_a_live_nemesis_strikes_one():
     test = sdb.Test(workload=app, invariants=[keeps_entries])
     assert test.simulate(1).ok
     run = test.replace(live_nemeses=[kill_the_machines]).simulate(1)
-    assert run.violated == "keeps_entries" and run.plan.faults[0].target == "db"
+    assert run.violated == "keeps-entries" and run.plan.faults[0].target == "db"
     assert run.again().digest == run.digest

@@ -48,8 +48,8 @@ BUGS = {
             '                                [does.put("guests", " ".join([*guests, guest]))], [])[0]:\n'
             '            return False'}),
     "receipts": Bug("psycopg2", "AssertionError", ["UPDATE 0", "COMMIT"], {
-        '    insist(tasks.rpush, "tasks", order)\n': "",
-        '        time.sleep(0.2)': '        insist(tasks.rpush, "tasks", f"order-{number}")\n'
+        '    insist("RPUSH", "tasks", order)\n': "",
+        '        time.sleep(0.2)': '        insist("RPUSH", "tasks", f"order-{number}")\n'
                                    '        time.sleep(0.2)'}),
     "mailer": Bug("pika", "AssertionError", ["CONNECTION_FORCED"], {
         "            break": "            time.sleep(1)"}, seeds=20),

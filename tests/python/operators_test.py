@@ -115,7 +115,7 @@ def test_an_invariant_asks_the_servers_and_a_live_nemesis_sees_them():
                     system=Redis())
     assert test.simulate(1).ok
     run = test.replace(live_nemeses=[crash_all]).simulate(1)
-    assert run.violated == "keeps_keys" and [each.fault for each in run.plan.faults] == ["crash"]
+    assert run.violated == "keeps-keys" and [each.fault for each in run.plan.faults] == ["crash"]
 
 
 @simulates

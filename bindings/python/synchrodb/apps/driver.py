@@ -52,7 +52,7 @@ class Driver:
         self.events = machines.events
         #: The name of the process whose end is the finding, and its ending.
         self.failure: tuple[str, dict[str, Any]] = "", {}
-        self.has_checked = False
+        self.has_checked = self.has_blamed_machine = False
         #: By the position of a machine, the ports at which others have reached it.
         self.reached: dict[int, set[int]] = {}
         #: For how many nanoseconds the processes have run.
@@ -102,6 +102,14 @@ class Driver:
                     "simulator, where a program reaches only Redis and the App's other processes"
                     f"\n  {process.lane(thread)} at {endings.Sources(self._app).cited(site)}")
         return ""
+
+    def silent_server(self) -> Finding | None:
+        """About a machine or a service that was dialled by its name at a port that it never opened."""
+        for host, port in self._network.unserved:
+            if (server := self._network.directory.called(host)) is not None:
+                return unknown(f"{server.name} did not listen at port {port}",
+                               whole_log(self._log_of(server)))
+        return None
 
     def logs(self) -> dict[str, str]:
         """What each of the application's `machines` has printed."""
@@ -321,6 +329,7 @@ class Driver:
         cause = (f"{machine.name} did not recover from a fault" if machine in self._exits else
                  f"{machine.name} did not start" if self._phase == "start" else
                  f"the machine of {machine.name} failed")
+        self.has_blamed_machine = True
         self.finding = unknown(cause, "\n".join(filter(None, [
             how, whole_log(self._log_of(machine)), self._machines.hosts.refusals.in_full()])))
 

@@ -90,7 +90,7 @@ def _is_used_after_expiry(history: list[Event]) -> bool:
 
 def key_histories(events: list[Event], failure: str) -> dict[str, list[Event]]:
     """The history of the key in question: a recent one that the text of the failure names, or else
-    that of the last reply. And that of a key that has expired under its holder."""
+    that of the last reply, if Redis gave it. And that of a key that has expired under its holder."""
     by_key: dict[str, list[Event]] = {}
     for event in events:
         for key in dict.fromkeys(keys_of(event)):
@@ -99,6 +99,9 @@ def key_histories(events: list[Event], failure: str) -> dict[str, list[Event]]:
                       key=lambda event: event.end or 0)
     recent = [key for event in reversed(answered[-_RECENT:]) for key in keys_of(event)]
     named = [key for key in recent if re.search(f"[\"']{re.escape(key)}[\"']", failure)]
+    replies = [event for event in events if event.reply and not event.is_handshake]
+    if replies and max(reversed(replies), key=lambda event: event.end or 0).protocol != "redis":
+        recent = []
     end = max((event.end or event.time for event in events), default=0)
     histories = {key: _history(key, commands, end) for key, commands in by_key.items()}
     expired = [key for key, history in histories.items() if _is_used_after_expiry(history)]

@@ -113,9 +113,12 @@ class Play:
             self.driver = driver = Driver(self._app, machines, servers, self._watchers, data,
                                           self._long_drain)
             recording = servers.run(driver.step, **record)
-        if unserved := driver.unserved():
-            raise _core.Unsupported(unserved)
         result, finding, events = recording.result, driver.finding, driver.events
+        if unserved := driver.unserved():
+            if (silent := driver.silent_server()) is None:
+                raise _core.Unsupported(unserved)
+            # The failure of the server itself says more.
+            finding = finding if driver.has_blamed_machine else silent
         # A world in which nobody was answered may be unknown; the program's ending says more.
         idle = result.verdict == "unknown" and all(event.reply is None for event in events)
         if result.verdict != "ok" and not idle or finding is None:

@@ -109,6 +109,10 @@ class NoServers(Servers):
         super().__init__(plan)
         self._with_redis = with_redis
 
+    def run(self, step: Any, **record: Any) -> _core.Recording:
+        # A world of programs needs no store in the build, and without nodes it launches none.
+        return _core.run_application(self._plan, step, programs=[].__getitem__, **record)
+
     def start(self) -> Iterator[int]:
         return iter(())
 

@@ -69,11 +69,15 @@ def _with_knowledge(own: _core.PlannedMachine,
 
 def remarks_on_hosts(plan: _core.Plan, roles: Iterable[str]) -> list[Finding]:
     """Tells which Python processes of these roles run under the supervisor, and why."""
-    first = {each.supervised: each.name for each in reversed(plan.machines)
-             if each.supervised and each.role in roles}
-    return [remark(f"{name} runs under the supervisor, without source lines for its commands and "
-                   f"without pdb: greenlets cannot host {why}")
-            for why, name in reversed(first.items())]
+    by_cause: dict[str, list[_core.PlannedMachine]] = {}
+    for machine in plan.machines:
+        if machine.supervised and machine.role in roles:
+            by_cause.setdefault(machine.supervised.partition(" (")[0], []).append(machine)
+    return [remark(f"{first.name} runs under the supervisor, without source lines for its commands "
+                   f"and without pdb: greenlets cannot host {first.supervised}"
+                   + f". The same holds for {', '.join(each.name for each in more[:5])}" * bool(more)
+                   + " and more" * (len(more) > 5))
+            for first, *more in by_cause.values()]
 
 
 def remarks_on_prepared(saved: _core.Plan, ran: _core.Plan) -> list[Finding]:

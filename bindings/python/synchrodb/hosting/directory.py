@@ -42,6 +42,10 @@ class Directory:
         """A process has opened or closed a port."""
         self._listeners.setdefault(port, {})[process] = listens
 
+    def called(self, host: str) -> Process | None:
+        """The machine or the service of this name."""
+        return self._by_name.get(host)
+
     def ports_of(self, process: Process) -> set[int]:
         """Those at which it listens now."""
         return {port for port, processes in self._listeners.items() if processes.get(process)}

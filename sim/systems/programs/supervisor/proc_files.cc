@@ -21,10 +21,10 @@ const std::map<std::string, std::string> kMachineFiles{
     {"stat", "cpu  0 0 0 0 0 0 0 0 0 0\ncpu0 0 0 0 0 0 0 0 0 0 0\nintr 0\nctxt 0\nbtime 0\n"},
     {"uptime", "1000.00 1000.00\n"}};
 
-// The beginnings of paths that the C library reads at any time, and does without.
-constexpr std::array kPathsOfLibc{"/sys/devices/system/cpu/online",
-                                  "/proc/sys/vm/overcommit_memory", "/proc/sys/kernel/ngroups_max",
-                                  "/dev/tty"};
+// The beginnings of paths that the C library or Abseil reads at any time, and does without.
+constexpr std::array kPathsOfLibc{
+    "/sys/devices/system/cpu/online", "/sys/devices/system/cpu/cpu0/tsc_freq_khz",
+    "/proc/sys/vm/overcommit_memory", "/proc/sys/kernel/ngroups_max", "/dev/tty"};
 // Those that runtimes, allocators and common libraries read as they start.
 constexpr std::array kPathsOfRuntimes{"/proc/filesystems",
                                       "/proc/mounts",

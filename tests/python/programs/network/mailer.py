@@ -57,6 +57,7 @@ def audit():
 
 DATA = os.path.abspath("rabbit-data")
 RABBITMQ = ["env", f"HOME={DATA}", f"RABBITMQ_MNESIA_BASE={DATA}", "RABBITMQ_LOGS=-",
-            "RABBITMQ_NODENAME=rabbit@localhost", "/usr/lib/rabbitmq/bin/rabbitmq-server"]
+            "RABBITMQ_LOG_BASE=/tmp", "RABBITMQ_NODENAME=rabbit@localhost",
+            "/usr/lib/rabbitmq/bin/rabbitmq-server"]
 app = sdb.App(machines=[sdb.Machine(RABBITMQ, name="rabbit", data=DATA)], processes=[shop],
               services=[mailer], check=audit)

@@ -6,13 +6,12 @@ import database
 import redis
 import synchrodb as sdb
 
-tasks = redis.Redis(socket_timeout=5)
 
-
-def insist(command, *arguments):
+def insist(*command):
     while True:
         try:
-            return command(*arguments)
+            with redis.Redis(socket_timeout=5) as tasks:
+                return tasks.execute_command(*command)
         except redis.RedisError:
             time.sleep(0.3)
 
@@ -25,7 +24,7 @@ def create():
 
 def place(cursor, order):
     cursor.execute("INSERT INTO orders VALUES (%s) ON CONFLICT DO NOTHING", [order])
-    insist(tasks.rpush, "tasks", order)
+    insist("RPUSH", "tasks", order)
     cursor.execute("INSERT INTO sales VALUES (%s) ON CONFLICT DO NOTHING", [order])
 
 
@@ -39,9 +38,10 @@ def shop():
 def worker():
     db = database.Database()
     while True:
-        if order := insist(tasks.blmove, "tasks", "taken", 2) or insist(tasks.lindex, "taken", 0):
+        if order := (insist("LINDEX", "taken", 0)
+                     or insist("BLMOVE", "tasks", "taken", "LEFT", "RIGHT", 2)):
             db.execute("UPDATE orders SET has_receipt = true WHERE name = %s", order.decode())
-            insist(tasks.lrem, "taken", 0, order)
+            insist("LREM", "taken", 0, order)
 
 
 def audit():
