@@ -217,7 +217,7 @@ class RabbitMQ(System):
 
     def environment(self, node):
         return {"RABBITMQ_MNESIA_BASE": str(node.data), "RABBITMQ_LOGS": "-",
-                "RABBITMQ_LOG_BASE": "/tmp",
+                "RABBITMQ_LOG_BASE": str(node.data),
                 "RABBITMQ_NODE_PORT": str(node.port), "RABBITMQ_DIST_PORT": "25672",
                 "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "-rabbit loopback_users []"}
 

@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import http.client
-import os
 import random
 import secrets
 import select
@@ -12,6 +11,7 @@ import subprocess
 import threading
 import time
 import uuid
+from os import urandom
 from random import randrange
 from time import monotonic, sleep
 
@@ -68,7 +68,7 @@ def test_a_loop_that_only_reads_the_clock_ends():
 
 def test_the_seed_decides_random_numbers_and_leaves_those_of_the_tester_alone():
     def draw():
-        return random.random(), randrange(10**9), secrets.token_hex(), uuid.uuid4(), os.urandom(8)
+        return random.random(), randrange(10**9), secrets.token_hex(), uuid.uuid4(), urandom(8)
 
     state = random.getstate()
     first = in_simulator(draw)

@@ -103,16 +103,18 @@ def test_an_action_that_the_system_lacks_is_refused():
 def test_an_invariant_asks_the_servers_and_a_live_nemesis_sees_them():
     @sdb.invariant(every=0.2)
     def keeps_keys(view):
-        return "no key is left" if view.cluster.nodes[1].call("DBSIZE") == 0 else None
+        return None if view.cluster.nodes[1].call("EXISTS", "kept") else "its key is gone"
+
+    class Formed(Redis):
+        def form(self):
+            self.nodes[1].call("SET", "kept", 1)
 
     @sdb.live_nemesis(at=[1])
     def crash_all(view):
         return sdb.FaultAction(fault="crash", parameters={"down-ms": 50},
                                nodes=[node.index for node in view.nodes if node.running])
 
-    test = sdb.Test(time_limit=4, workload=workloads.counter(rate=20), invariants=[keeps_keys],
-                    generator=sdb.generators.limit(3, workloads.counter().operations()),
-                    system=Redis())
+    test = SHORT.replace(invariants=[keeps_keys], system=Formed())
     assert test.simulate(1).ok
     run = test.replace(live_nemeses=[crash_all]).simulate(1)
     assert run.violated == "keeps-keys" and [each.fault for each in run.plan.faults] == ["crash"]

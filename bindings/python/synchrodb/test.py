@@ -126,11 +126,12 @@ class Test:
 
     def _trial_plan(self) -> _core.Plan:
         """A test may get its system only when it runs. So a build without the default system,
-        which cannot draw that system's swarm, must still make the test."""
+        which cannot draw that system's swarm, must still make the test. So must a nemesis that
+        names the actions or the clients of that system."""
         backend = self.backend()
         is_built = not _core.why_missing(backend.plan_system)
         return self._plan(0, backend, backend.draw_swarm if is_built else lambda *_: Injection(),
-                          may_run=False)
+                          may_run=False, is_trial=True)
 
     def _check_tolerated(self) -> None:
         if not self.tolerated:
@@ -197,7 +198,8 @@ class Test:
         return self._plan(seed, backend, backend.draw_swarm)
 
     def _plan(self, seed: int, backend: Backend,
-              draw_swarm: Callable[..., Injection], may_run: bool = True) -> _core.Plan:
+              draw_swarm: Callable[..., Injection], may_run: bool = True,
+              is_trial: bool = False) -> _core.Plan:
         time, until = self.time_limit, self._faulty_time
         # This refuses wrong sizes and options before a nemesis meets them.
         _core.PlanShape(nodes=self.nodes, time=time, options=self.options,
@@ -213,7 +215,11 @@ class Test:
 
         injected = inject()
         repeats.check_faults(self.nemesis, injected.faults, lambda: inject().faults)
-        backend.check_faults(injected.faults, self.workload.name)
+        faults, lacks_system = injected.faults, not (may_run or layout.machines)
+        if lacks_system and is_trial:
+            faults = [each for each in faults if each.target.partition("-")[0] != "client"]
+        backend.check_faults([each for each in faults if not (lacks_system and each.action)],
+                             self.workload.name)
         clients = (backend.workload_plan() if self.scripted
                    else _core.WorkloadPlan(**self.workload.builtin))
         encoded = any(action.fault == "bit-flip" for action in injected.faults)
@@ -223,8 +229,7 @@ class Test:
             noise_key=_core.noise_key(seed), nodes=self.nodes * layout.has_nodes,
             machines=layout.machines, time=time, faulty_time=until, strategy=self.strategy,
             encode_messages=encoded, options={**options, **injected.options, **self.options},
-            workload=clients,
-            faults=injected.faults, buggify=injected.buggify, defect=self.defect, protocol=declared,
+            workload=clients, faults=faults, buggify=injected.buggify, defect=self.defect, protocol=declared,
             beyond_budget=self.beyond_budget or injected.beyond_budget, tolerated=self.tolerated,
             needs=backend.needs())
 

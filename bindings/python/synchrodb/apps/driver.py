@@ -311,6 +311,8 @@ class Driver:
                 process.deadline = self._now + failures.RESTART_DELAY * SECOND
             else:
                 process.done = True
+                if process.is_service and not process.is_stopping and self.finding is None:
+                    self._machines.note("has ended by itself", process.name)
         self._machines.is_over = self.finding is not None
 
     def _on_machine_ending(self, machine: Process, ending: dict[str, Any] | None) -> None:

@@ -34,8 +34,7 @@ def remark(event: Event) -> str:
     if event.reply is None:
         return f"no reply: {event.note}" if event.note else "no reply yet"
     took = (event.end or event.time) - event.time
-    may_wait = event.protocol == "other" or (
-        event.protocol == "redis" and event.words[0].lower() in _BLOCKING)
+    may_wait = event.protocol == "redis" and event.words[0].lower() in _BLOCKING
     late = took > _LATE_NS and not may_wait
     return "; ".join(filter(None, [f"the reply took {took / 1e9:.3f} s" * late, event.note]))
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import json
 import os
-import pickle
 import sys
 import time
 import warnings
@@ -23,6 +22,7 @@ from ..display.described import described
 from ..forms import Seeds, seeds_of
 from ..nemesis.processes import is_power_outage
 from ..records.commands import call_of_seed, reproducing_command
+from ..records.packing import pickled
 from ..runs.explaining import Explanation
 from ..runs.run import Run
 from ..runs.shrinking import Shrunk
@@ -327,7 +327,7 @@ def campaign(subject: Test | _core.Plan | _core.PlanShape, seeds: Seeds = range(
         raise _core.InvalidInput("resume: needs out, the file to continue")
     if measure is not None and not callable(measure):
         raise TypeError(f"measure: must be a function of a run, not {type(measure).__name__}")
-    payload = _pickled(subject if measure is None else Measured(subject, measure))
+    payload = pickled(subject if measure is None else Measured(subject, measure))
     output = None if out is None else _file_of(subject, payload, Path(out), resume, watchdog)
     rows = [] if output is None else [row for row in output.rows if row["seed"] in wanted]
     done = {row["seed"] for row in rows}
@@ -388,16 +388,6 @@ def _checked_jobs(jobs: int | None, seeds: int) -> int:
     if not 1 <= jobs <= _MOST_JOBS:
         raise _core.InvalidInput(f"jobs: {jobs} is outside 1 to {_MOST_JOBS}")
     return max(1, min(jobs, seeds))
-
-
-def _pickled(subject: Any) -> bytes:
-    # Takes along by value what a notebook or a script defines, which other processes cannot import.
-    try:
-        import cloudpickle
-
-        return cloudpickle.dumps(subject)
-    except ImportError:
-        return pickle.dumps(subject)
 
 
 def _file_of(subject: Any, payload: bytes, path: Path, resume: bool,

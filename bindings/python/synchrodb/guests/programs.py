@@ -160,10 +160,10 @@ def packed(entry: Any) -> tuple[Any, ...] | bytes:
     """An entry as its process gets it."""
     if isinstance(entry, Program):
         return entry.file, entry.source, entry.arguments
-    import cloudpickle
+    from .copying import copied  # files need no cloudpickle
 
     try:
-        return bytes(cloudpickle.dumps(entry))
+        return copied(entry)
     except (pickle.PicklingError, TypeError, AttributeError) as error:
         raise _core.InvalidInput(
             f"{name_of(entry)}: cannot be sent to a process of its own ({error}). It uses an "

@@ -13,6 +13,7 @@ from typing import Any
 
 import cloudpickle
 
+from ..guests.copying import Copier
 from ..guests.python import frames
 
 #: What pickling raises for a value that cannot leave its process, such as a socket or a lock.
@@ -71,7 +72,7 @@ class Codec:
                 new.append(each)
             return known
 
-        pickler = cloudpickle.CloudPickler(file, pickle.HIGHEST_PROTOCOL)
+        pickler = Copier(file, pickle.HIGHEST_PROTOCOL)
         pickler.persistent_id = number
         with _by_value(self.modules):
             pickler.dump(value)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import functools
 import heapq
 import itertools
+import os
 import signal
 from collections.abc import Callable
 from typing import Any
@@ -204,7 +205,9 @@ class HostedMachines:
             process.lost_power_at = self.now
             self.host.set_power(process.client, False)
         if process.life is not None and (losses := process.life.end(loses_power)):
-            self.note(f"the loss of power takes {losses}", process.name)
+            folder = os.path.basename(process.data.path) if process.data else "data"
+            self.note("the loss of power takes " + losses.replace(" data/", f" {folder}/"),
+                      process.name)
         self.network.close_all(process, why)
         process.life, process.news, process.deadline, process.down_for = None, [], None, None
 

@@ -7,16 +7,22 @@ import pickle
 from ..backends.base import TestSpec
 
 
+def pickled(value: object) -> bytes:
+    """With what a notebook or a script defines, which other processes cannot import. Without
+    cloudpickle, such code can only be named."""
+    try:
+        from ..guests.copying import copied
+    except ImportError:
+        return pickle.dumps(value)
+    return copied(value)
+
+
 def packed_test(test: TestSpec | None) -> bytes | None:
     """A test with the classes that a notebook or a script defines; empty: it cannot be packed."""
     if test is None:
         return None
     try:
-        import cloudpickle as pickler
-    except ImportError:
-        pickler = pickle
-    try:
-        return bytes(pickler.dumps(test))
+        return pickled(test)
     except (pickle.PicklingError, TypeError, AttributeError):
         return b""
 

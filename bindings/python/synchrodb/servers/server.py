@@ -23,8 +23,9 @@ from .processes import Process
 PROBE = "harness:probe"
 #: How far above the port for Redis clients a server puts the other two by default.
 _RPC_OFFSET, _HTTP_OFFSET = 10_000, 20_000
-#: The `cluster-secret` of the clusters of this process, unless their options name one.
-_OWN_SECRET = secrets.token_hex(16)
+#: The `cluster-secret` of the clusters of this process, unless their options name one. It is drawn
+#: at its first use, since simulated processes cannot share a module that draws at its import.
+_own: dict[str, str] = {}
 
 
 class ClusterError(_core.Error):
@@ -188,7 +189,8 @@ class Node(BaseNode):
         given = {**named(self.cluster.options), **named(self.own_options)}
         # Nodes need a secret before clients can get a password; operators need none until then.
         if "cluster-secret" not in given and "--cluster-secret" not in self.arguments:
-            secret = "simulated" if self.simulated else _OWN_SECRET
+            secret = "simulated" if self.simulated else _own.setdefault(
+                "secret", secrets.token_hex(16))
             given = {"cluster-secret": secret, "operator-auth": False, **given}
         if not given.get("cluster-secret"):
             given.pop("cluster-secret", None)

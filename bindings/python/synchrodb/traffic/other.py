@@ -13,6 +13,8 @@ from .exchange import Excerpt, Exchange, one_line, sized
 
 _MAX_HEARTBEAT = 16
 _MAX_UNFINISHED = 128
+#: What comes later may be no reply, such as a broker's next message, so it gets a row of its own.
+_MAX_REPLY_NS = 100_000_000
 _RUN = re.compile(rb"[ -~]{3,}")
 _LOGIN = (r"(?<!EX)PLAIN|MQTT\b|MQIsdp|sasl(?:Start|Continue)|^CONNECT(?= \{)"
           r"|(?<!\S)(?i:auth|authenticate|login|pass|apop|digest)(?!\S)")
@@ -110,6 +112,8 @@ class OtherDecoder:
         """Bytes have reached the process."""
         exchange = self._exchange
         if not self._extends_burst(data, False) or self._event is None:
+            if exchange.open and exchange.now - exchange.open[0].time > _MAX_REPLY_NS:
+                self._close_all_but(0)
             self._event = exchange.open[0] if exchange.open else exchange.tell("")
         text, is_routine = ((sized(self._burst.size), True) if self._is_opaque
                             else _shown(self._burst))

@@ -56,8 +56,10 @@ def audit():
 
 
 DATA = os.path.abspath("rabbit-data")
-RABBITMQ = ["env", f"HOME={DATA}", f"RABBITMQ_MNESIA_BASE={DATA}", "RABBITMQ_LOGS=-",
-            "RABBITMQ_LOG_BASE=/tmp", "RABBITMQ_NODENAME=rabbit@localhost",
-            "/usr/lib/rabbitmq/bin/rabbitmq-server"]
+# A loss of power can empty the files of quorum queues, and RabbitMQ then does not start. They are
+# not used here.
+RABBITMQ = ["env", f"HOME={DATA}", f"RABBITMQ_MNESIA_BASE={DATA}", f"RABBITMQ_LOG_BASE={DATA}",
+            "RABBITMQ_LOGS=-", "RABBITMQ_NODENAME=rabbit@localhost", "sh", "-c",
+            "rm -rf ~/*/quorum ~/*/coordination; exec /usr/lib/rabbitmq/bin/rabbitmq-server"]
 app = sdb.App(machines=[sdb.Machine(RABBITMQ, name="rabbit", data=DATA)], processes=[shop],
               services=[mailer], check=audit)

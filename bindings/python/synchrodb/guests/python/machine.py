@@ -6,6 +6,7 @@ import datetime
 import gc
 import os
 import queue
+import posix
 import random
 import socket
 import sys
@@ -95,8 +96,9 @@ def _seed(generator: random.Random, a: Any = None, version: int = 2) -> None:
 def _install_randomness() -> None:
     setattr(random.Random, "seed", _seed)
     vars(random).update(seed=vars(random)["_inst"].seed, _urandom=_entropy.randbytes)
-    vars(os).update(urandom=_entropy.randbytes,
-                    getrandom=lambda size, flags=0: _entropy.randbytes(size))
+    for module in (os, posix):  # a copied function finds them under the second name
+        vars(module).update(urandom=_entropy.randbytes,
+                            getrandom=lambda size, flags=0: _entropy.randbytes(size))
     vars(uuid).update(_generate_time_safe=None, getnode=lambda: os.getpid())
 
 
