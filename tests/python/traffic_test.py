@@ -10,6 +10,7 @@ import tracemalloc
 import pytest
 from support.resp import encode
 from synchrodb._core import Unsupported
+from synchrodb.apps.excerpts import excerpt
 from synchrodb.apps.transcript import Event, fold_transactions, history_events
 from synchrodb.display.passwords import Passwords
 from synchrodb.traffic.log import TrafficLog
@@ -313,3 +314,33 @@ def test_mutated_bytes_never_raise(script):
         log.ended(99 * SECOND, "reset")
         assert all(event.end is not None for event in events if event.kind == "command")
         history_events(fold_transactions(events))
+
+
+@pytest.mark.parametrize("script, how, after, expected", [
+    ([b">" + request(b"GET /"), b"<" + response(200), b">" + request(b"GET /")], "ended", 0,
+     "db closed the connection, which had been idle for 1.000 s; it may have run"),
+    ([b">" + request(b"GET /")], "reset", 5, "a reset broke the connection to db; it may have run"),
+    ([b">" + request(b"GET /"), b"<" + response(200)], "ended", 3,
+     "db closed the connection, which had been idle for 3.000 s"),
+    ([b">" + request(b"GET /"), b"<" + response(200)], "ended", 0, "GET /"),
+    ([], "refused", 0, "db refused the connection")])
+def test_a_connection_that_breaks_is_told_unless_it_ends_right_after_a_reply(
+        script, how, after, expected):
+    log, events = feed(script)
+    log.broke((len(script) - 1 + after) * SECOND, how)
+    assert (events[-1].note or events[-1].text) == expected
+
+
+def test_a_late_message_is_not_the_reply_to_an_acknowledgement():
+    assert told(feed([b">\1\2\3", b"<next job\n"])[1]) == ["(3 bytes) -> ", "next job"]
+
+
+def test_an_excerpt_has_the_transactions_that_name_what_the_failure_names():
+    def statement(number, text, transaction):
+        return Event("command", number, text, "shop", words=(text,), end=number, reply="UPDATE 1",
+                     protocol="postgres", transaction=transaction)
+
+    events = [statement(10 * job + step, text, job) for job in range(1, 99) for step, text in
+              enumerate(["BEGIN", f"UPDATE 'job-{job}'", f"DELETE 'job-{job}'", "COMMIT"])]
+    shown = [row for row in excerpt(events, "job-7 ran 1 time too often") if isinstance(row, Event)]
+    assert shown[:-2] == events[23:30] and shown[-2:] == events[-2:]

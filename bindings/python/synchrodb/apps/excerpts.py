@@ -17,6 +17,7 @@ _MAX_MENTIONS = 8
 _LATE_NS = 100_000_000
 _BLOCKING = {"blpop", "brpop", "blmove", "blmpop", "brpoplpush", "bzpopmin", "bzpopmax", "bzmpop",
              "xread", "xreadgroup", "wait"}
+_SIZES = re.compile(r"(?:\([\d,]+ bytes?\))+")
 _REPEATING = ("command", "message", "connection")
 #: What a failure's message may be about: a quoted text, or a word with a digit.
 _SUBJECT = re.compile(r"""(?<!\w)['"]([^'"]{2,80})['"]|([\w-]*\d[\w-]*)""")
@@ -40,8 +41,10 @@ def remark(event: Event) -> str:
 
 
 def is_routine(event: Event) -> bool:
-    """Whether it is a login, a heartbeat or the noise of a boot, and has gone as usual."""
-    return event.is_handshake and not remark(event) and not _is_error(event)
+    """Whether it is a login, a heartbeat, the noise of a boot or bytes without a readable word, and
+    has gone as usual."""
+    is_unreadable = event.protocol == "other" and _SIZES.fullmatch(event.text + (event.reply or ""))
+    return bool(event.is_handshake or is_unreadable) and not remark(event) and not _is_error(event)
 
 
 def _is_error(event: Event) -> bool:

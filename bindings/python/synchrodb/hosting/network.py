@@ -150,8 +150,8 @@ class Network:
             self.exchanges += process.role != "machine"
         if connection.log is not None:
             connection.log.received(self._now, data)
-            if state in _ENDS and isinstance(connection.log, TrafficLog):
-                connection.log.broke(self._now, state, is_expected=connection.is_ending)
+            if state in _ENDS and not isinstance(connection.log, ConnectionLog):
+                connection.log.broke(self._now, state, connection.is_ending)
             elif state in _ENDS:
                 connection.log.ended(self._now, _BROKEN)
             elif connection.is_ending and isinstance(connection.log, ConnectionLog):

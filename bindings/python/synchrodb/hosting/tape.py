@@ -38,6 +38,10 @@ class Tape:
         """No more replies come."""
         self._keep(0, "ended", now, why)
 
+    def broke(self, now: int, how: str, is_expected: bool) -> None:
+        """The other end has ended the connection."""
+        self._keep(0, "broke", now, how, is_expected)
+
     def _keep(self, size: int, *call: Any) -> None:
         self._room -= size
         if self._room >= 0:

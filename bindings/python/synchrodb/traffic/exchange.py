@@ -100,6 +100,8 @@ class Exchange:
         self.events, self.process, self.peer, self.known = events, process, peer, known
         self.protocol = "other"
         self.now = 0
+        #: Whether the other end, or the network, has ended the connection.
+        self.is_broken = False
         #: The thread, the program's line and the library's line of the last write.
         self.writer: tuple[str, Frame | None, Frame | None] = ("", None, None)
         #: The requests without a reply, the oldest first.

@@ -116,6 +116,7 @@ class TrafficLog:
         if self._has_ended:
             return
         exchange, is_awaited = self._exchange, self.owes_replies
+        exchange.is_broken = True
         idle = self._idle if is_awaited else self._silence(now)
         words = _BREAKS[how].format(exchange.peer) + (
             f", which had been idle for {idle / 1e9:.3f} s" * (idle >= _LONG_IDLE_NS))

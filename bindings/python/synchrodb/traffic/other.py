@@ -13,7 +13,7 @@ from .exchange import Excerpt, Exchange, one_line, sized
 
 _MAX_HEARTBEAT = 16
 _MAX_UNFINISHED = 128
-#: What comes later may be no reply, such as a broker's next message, so it gets a row of its own.
+#: Bytes without a word are often an acknowledgement. What comes later than this is no reply to them.
 _MAX_REPLY_NS = 100_000_000
 _RUN = re.compile(rb"[ -~]{3,}")
 _LOGIN = (r"(?<!EX)PLAIN|MQTT\b|MQIsdp|sasl(?:Start|Continue)|^CONNECT(?= \{)"
@@ -66,7 +66,7 @@ class OtherDecoder:
         self._event: Event | None = None
         self._moment: tuple[bool, int] | None = None
         self._hello: Event | None = None
-        self._is_prompted = False
+        self._is_prompted = self._is_wordless = False
         #: The end of the earlier writes, unless a reply or a line's end has come after them.
         self._unfinished = b""
 
@@ -107,12 +107,14 @@ class OtherDecoder:
         else:
             event.text, event.routine = _shown(self._burst)
         event.words = "send", "", event.text
+        self._is_wordless = not self._is_opaque and not _printable(self._burst)[0]
 
     def received(self, data: bytes) -> None:
         """Bytes have reached the process."""
         exchange = self._exchange
         if not self._extends_burst(data, False) or self._event is None:
-            if exchange.open and exchange.now - exchange.open[0].time > _MAX_REPLY_NS:
+            if (exchange.open and exchange.now - exchange.open[0].time > _MAX_REPLY_NS
+                    and self._is_wordless):
                 self._close_all_but(0)
             self._event = exchange.open[0] if exchange.open else exchange.tell("")
         text, is_routine = ((sized(self._burst.size), True) if self._is_opaque
@@ -123,4 +125,6 @@ class OtherDecoder:
             self._event.text, self._event.routine = text, is_routine
 
     def ended(self, why: str) -> None:
-        """The last request is left open, to get its note."""
+        """The last request is left open to get its note, unless no reply seems to be due."""
+        if self._is_wordless and not self._exchange.is_broken:
+            self._close_all_but(0)
