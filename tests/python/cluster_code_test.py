@@ -8,6 +8,7 @@ import secrets
 import select
 import socket
 import subprocess
+import sys
 import threading
 import time
 import uuid
@@ -222,3 +223,7 @@ def test_a_machine_gets_its_own_files_and_each_again_only_after_a_write():
         staging.changes_for("node-2")
     staging.close()
     assert not staging.folder.exists()
+
+
+def test_the_file_of_a_cluster_is_not_run_again_in_its_processes():
+    assert in_simulator(lambda: __name__ in sys.modules) is False

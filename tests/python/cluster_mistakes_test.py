@@ -266,14 +266,16 @@ def test_a_flood_over_the_network_is_unknown(monkeypatch):
 
 
 @simulates
-def test_a_loop_at_the_end_of_file_is_named():
+def test_a_loop_at_the_end_of_file_is_named(monkeypatch):
+    monkeypatch.setattr(sdb.Cluster, "cpu_limit", 1)
+
     class Spinning(Redis):
         def form(self):
             connection = connection_to(self.nodes[1], b"QUIT\r\n")
             while connection.recv(99) != b"never":
                 pass
 
-    with pytest.raises(sdb.ClusterError, match=r"form \(cluster_mistakes_test.py:\d+\) keeps"):
+    with pytest.raises(sdb.ClusterError, match=r"(?s)cluster_mistakes_test.py:\d+.*Raise OSError"):
         SHORT.simulate(system=Spinning())
 
 

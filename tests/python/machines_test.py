@@ -11,6 +11,7 @@ import pytest
 import synchrodb as sdb
 from synchrodb import nemesis
 from synchrodb.guests import traced
+from synchrodb.guests.programs import name_of
 from synchrodb.hosting import prepared
 
 pytestmark = [pytest.mark.skipif(bool(traced.unavailable()), reason=traced.unavailable()),
@@ -18,14 +19,15 @@ pytestmark = [pytest.mark.skipif(bool(traced.unavailable()), reason=traced.unava
 
 #: It answers each line with the number of lines in its journal. `sync` makes them durable.
 JOURNAL = """
-import os, socketserver, sys
+import os, socketserver, sys, time
 print("journal: booting", flush=True)
 if "fragile" in sys.argv and os.path.exists("data/journal"):
     sys.exit("journal: cannot read my own file")
+serves_at = time.time() + 8 * ("slow" in sys.argv and os.path.exists("data/journal"))
 journal = open("data/journal" if os.path.isdir("data") else "/dev/shm/journal", "a+b", 0)
 class Session(socketserver.StreamRequestHandler):
     def handle(self):
-        for line in self.rfile:
+        for line in self.rfile if time.time() > serves_at else ():
             if line != b"count\\n":
                 journal.write(line)
             if "sync" in sys.argv:
@@ -134,7 +136,8 @@ def test_a_name_that_no_machine_has_is_refused_with_those_that_exist():
         simulate(nemesis.crash(at=1, targets="dbb"), processes=[timed])
 
 
-def test_the_setup_and_the_check_reach_a_service():
+@pytest.mark.parametrize("host", ["counter", "proxy"])
+def test_the_setup_and_the_check_reach_a_service(host):
     def counter():
         lines = []
 
@@ -146,12 +149,19 @@ def test_the_setup_and_the_check_reach_a_service():
         socketserver.TCPServer(("", 7000), Session).serve_forever()
 
     def audit():
-        assert ask("count", "counter") == 2
+        assert ask("count", host) == 2
 
     def add():
-        ask("one more", "counter")
+        ask("one more", host)
 
-    run = simulate(machines=[], services=[counter], setup=add, processes=[add], check=audit)
+    relay = """if True:
+        import socket
+        for client, _ in iter(socket.create_server(("", 7000)).accept, None):
+            with client, socket.create_connection(("counter", 7000)) as server:
+                server.sendall(client.recv(99))
+                client.sendall(server.recv(99))"""
+    machines = [sdb.Machine([sys.executable, "-c", relay], name="proxy")] * (host == "proxy")
+    run = simulate(machines=machines, services=[counter], setup=add, processes=[add], check=audit)
     assert run.ok, run.detail
 
 
@@ -198,6 +208,18 @@ def test_a_machine_that_does_not_recover_is_not_the_applications_failure():
                    processes=[lambda: (time.sleep(0.6), write_five())])
     assert (run.verdict, run.cause) == ("unknown", "db did not recover from a fault")
     assert "cannot read my own file" in run.detail
+
+
+def test_a_machine_that_listens_long_before_it_serves_gets_its_time():
+    run = simulate(nemesis.restart(at=1.9, targets="db"), processes=[write_five], check=has_five,
+                   machines=[journal("slow", data="data")])
+    assert run.ok, run.detail
+
+
+def test_the_end_of_the_faults_brings_back_the_power():
+    run = simulate(nemesis.crash(at=1, targets="service", down_ms=300_000), check=has_five,
+                   setup=write_five, services=[lambda: time.sleep(9_999)])
+    assert run.ok, run.detail
 
 
 def test_a_machine_that_does_not_start_shows_its_whole_log():
@@ -290,3 +312,41 @@ def test_an_invariant_asks_a_machine_and_a_live_nemesis_strikes_one():
     run = test.replace(live_nemeses=[kill_the_machines]).simulate(1)
     assert run.violated == "keeps-entries" and run.plan.faults[0].target == "db"
     assert run.again().digest == run.digest
+
+
+def outage_test(action, check=None, faults=nemesis.nothing()):
+    return simulate(nemesis.action(name_of(action), at=1) + faults, actions=[action], check=check,
+                    machines=[journal(data="data")], processes=[write_five])
+
+
+def test_an_action_is_judged_also_after_the_processes_have_ended():
+    def late():
+        time.sleep(5)
+        raise AssertionError("too late")
+
+    def endless():
+        while True:
+            time.sleep(9)
+
+    assert outage_test(late).violated == "app-assertion"
+    assert outage_test(endless).cause.startswith("the action endless did not end")
+
+
+@pytest.mark.parametrize("is_down, status, violated, struck", [
+    (True, 0, "", 0), (False, 0, "", 1), (False, 1, "app-exit", 0)])
+def test_a_command_as_an_action_is_excused_by_an_outage_alone(is_down, status, violated, struck):
+    script = f"exec 3<>/dev/tcp/db/7000 && echo count >&3 && read <&3 && exit {status}"
+    run = outage_test(sdb.Program("bash", "-c", script),
+                      faults=nemesis.crash(at=0.5 if is_down else 1.5, targets="db", down_ms=2000,
+                                           power_loss=False))
+    assert run.violated == violated and run.verdict != "unknown", run.detail
+    assert violated or run.faults["operator-action"]["applied"] == struck
+
+
+def test_an_invariant_that_never_returns_has_checked_nothing():
+    @sdb.invariant(every=0.5)
+    def waits(view):
+        socket.create_connection(("db", 7000)).recv(1)
+
+    app = sdb.App(machines=[journal()], processes=[write_five])
+    assert sdb.Test(workload=app, invariants=[waits]).simulate(1).cause.endswith("never got an answer")

@@ -59,7 +59,8 @@ def test_a_reply_loses_its_passwords(command, reply, shown):
     "rediss://:pw@db:1/0", "unix:///s?db=0&password=pw", "redis-server --requirepass pw --port 1",
     "x --cluster-secret=pw", "redis-cli -p 1 -a pw ping", "redis-cli('-a', 'pw')",
     "shop('--db-password', 'pw')", "Redis(options={'masterauth': 'pw'})", 'Redis(password="pw")',
-    '>>> requirepass "pw"', "PGPASSWORD=pw psql"])
+    '>>> requirepass "pw"', "PGPASSWORD=pw psql", "psql 'host=db password=pw'", "password=pw user=x",
+    "GET /a?token=pw"])
 def test_a_text_loses_its_password_once(text):
     assert without_passwords(without_passwords(text)) == text.replace("pw", "(password)")
 

@@ -87,10 +87,10 @@ class App:
         self._check_names()
 
     def _check_names(self) -> None:
-        names = Counter(each.name for each in self.members)
+        names = Counter(each.name.lower() for each in self.members)
         for each in self.machines:
             if isinstance(each, Machine) and each.name and (
-                    names[each.name] > 1 or self._is_reserved(each.name)):
+                    names[each.name.lower()] > 1 or self._is_reserved(each.name)):
                 raise _core.InvalidInput(f"machines: the name {each.name!r} is taken")
 
     def _is_reserved(self, name: str) -> bool:

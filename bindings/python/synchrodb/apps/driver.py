@@ -17,6 +17,7 @@ from ..hosting.machines import SECOND, HostedMachines
 from ..hosting.processes import DataFolder, Process
 from ..hosting.watchers import Watchers
 from ..nemesis.descriptions import describe_fault, parameter
+from ..nemesis.operators import ACTION
 from ..traffic.event import Event
 from ..verdict import Finding, unknown
 from . import failures
@@ -34,6 +35,8 @@ _WARM_UP = SECOND
 _SETUP_PATIENCE = SECOND // 100
 #: A machine that exits so often after a fault has restarted it does not recover.
 _MAX_EXITS = 3
+#: The beginnings of replies by which servers say that they are stopping, starting or cut off.
+_UNAVAILABLE = ("57P", "08", "502", "503", "504")
 NOTHING_TESTED = unknown(
     "nothing was tested: the program had no command answered",
     "Does it only define a function that nothing calls?")
@@ -42,8 +45,8 @@ NOTHING_TESTED = unknown(
 class Driver:
     """One run. The world calls `step`; then `finding` and `events` tell what came of it.
 
-    `data`: the disks of machines, by their positions. `long_drain`: services get the whole time
-    limit to finish their work after the faults.
+    `data`: the disks of machines, by their positions. `long_drain`: services and restarted machines
+    get the whole time limit to finish their work after the faults.
     """
 
     def __init__(self, app: App, machines: HostedMachines, servers: Servers, watchers: Watchers,
@@ -63,6 +66,7 @@ class Driver:
         self._network = machines.network
         self._limit = round(plan.time * SECOND)
         self._drain = self._limit if long_drain else min(_DRAIN, self._limit)
+        self._recovery = self._limit if long_drain else _WARM_UP
         self._phase = "start"
         self._script = self._phases()
         self._by_name = {
@@ -73,6 +77,8 @@ class Driver:
         self._workers = self._with_role("process", "service")
         #: Of each machine that a fault has restarted, how often it has exited since.
         self._exits: Counter[Process] = Counter()
+        #: Of each action that has begun, the position of its first event.
+        self._acting: dict[Process, int] = {}
         self._has_struck = self._cluster_struck = self._is_examining = False
         machines.on_dial = self._on_dial
 
@@ -94,6 +100,11 @@ class Driver:
                 self._script, self.finding = self._examine_machines(self.finding), None
         wanted = next(self._script, None) if self.finding is None else None
         return None if wanted is None or self.finding is not None else machines.next_turn(wanted)
+
+    @property
+    def was_hurried(self) -> bool:
+        """Whether the check may have come before the services or machines had done their work."""
+        return self.has_checked and bool(self._app.services or self._exits)
 
     def unserved(self) -> str:
         """The first address that was dialled but is neither Redis nor a process's; or empty."""
@@ -143,7 +154,7 @@ class Driver:
         self.duration = self._now - began
         if app.services:
             yield from self._sleep(began + _last_fault_end(self._watchers.plan) - self._now)
-        if app.services or app.check is not None:
+        if app.services or app.check is not None or self._acting:
             yield from self._heal()
         services = self._with_role("service")
         yield from self._wait(lambda: all(each.done for each in services), self._drain)
@@ -180,17 +191,17 @@ class Driver:
     def _start_machines(self) -> Iterator[int]:
         for machine in self._with_role("machine"):
             self._machines.start(machine)
-            yield from self._await_ports(machine, self._limit, "did not listen")
+            yield from self._await_ports(machine, "did not listen")
         yield from self._sleep(_WARM_UP * bool(self._app.machines))
 
-    def _await_ports(self, machine: Process, limit: int, failure: str) -> Iterator[int]:
+    def _await_ports(self, machine: Process, failure: str) -> Iterator[int]:
         wanted = {*self._plan.machines[machine.index].ports}
 
         def listens() -> bool:
             ports = self._network.directory.ports_of(machine)
             return bool(ports) and wanted <= ports
 
-        yield from self._wait(listens, limit)
+        yield from self._wait(listens, max(self._limit, _MAX_RECOVERY))
         if not listens():
             where = ", ".join(map(str, sorted(wanted - self._network.directory.ports_of(machine))))
             yield from self._give_up(unknown(
@@ -202,7 +213,7 @@ class Driver:
         # No fault strikes meanwhile, so it needs no place of its own on the network.
         process.client = 0
         for wanted in self._run([process]):
-            since = self._network.waiting_since(process) if phase == "setup" else None
+            since = self._network.waiting_since() if phase == "setup" else None
             if since is not None and self._now >= since + _SETUP_PATIENCE:
                 for service in self._with_role("service"):
                     self._machines.start(service)
@@ -231,15 +242,20 @@ class Driver:
             for process in living:
                 self._machines.stop(process)
 
-    def _heal(self) -> Iterator[int]:
+    def _end_faults(self) -> Iterator[int]:
         self._watchers.end_faults()
-        self._machines.host.end_faults()
+        self._machines.end_faults()
         yield from self._sleep(1)
+
+    def _heal(self) -> Iterator[int]:
+        yield from self._end_faults()
         if self._cluster_struck:
             yield from self._await_servers(self._servers.settle())
         yield from self._await_recovery()
-        actions = [self._by_name[name] for name in self._app.action_names]
-        yield from self._wait(lambda: all(each.life is None for each in actions), self._limit)
+        yield from self._wait(lambda: not self._acting, self._limit)
+        for action in self._acting:
+            yield from self._give_up(unknown(
+                f"the action {action.name} did not end within the time limit of {self._plan.time:g} s"))
 
     def _await_recovery(self) -> Iterator[int]:
         """A machine has recovered if it has listened at its ports for a while."""
@@ -248,18 +264,17 @@ class Driver:
         while lives != (lives := [each.lives + each.is_stopping for each in self._exits]):
             for machine in list(self._exits):
                 yield from self._wait(lambda: not machine.is_stopping, limit)  # noqa: B023
-                yield from self._await_ports(machine, limit, "did not recover: it does not listen")
-            yield from self._sleep(_WARM_UP)
+                yield from self._await_ports(machine, "did not recover: it does not listen")
+            yield from self._sleep(self._recovery)
 
     def _examine_machines(self, violation: Finding) -> Iterator[int]:
         """An application is not to blame if a machine that it needs never comes back."""
         self._is_examining, self._machines.is_over = True, False
+        self._acting.clear()
         for process in self._with_role("process", "service", "operator"):
             self._machines.stop(process, "its process ended before the reply came")
         told = len(self.events)
-        self._watchers.end_faults()
-        self._machines.host.end_faults()
-        yield from self._sleep(1)
+        yield from self._end_faults()
         yield from self._await_recovery()
         del self.events[told:]
         yield from self._give_up(violation)
@@ -311,6 +326,8 @@ class Driver:
                 process.deadline = self._now + failures.RESTART_DELAY * SECOND
             else:
                 process.done = True
+                if self._acting.pop(process, None) is not None and not process.has_failed:
+                    self._machines.host.count_hit(ACTION)
                 if process.is_service and not process.is_stopping and self.finding is None:
                     self._machines.note("has ended by itself", process.name)
         self._machines.is_over = self.finding is not None
@@ -345,7 +362,7 @@ class Driver:
             if finding.violated != "app-connection-error" or ending.get("is_fatal"):
                 self._blame_machine(process, finding.detail)
             return
-        if process.name in self._app.action_names and finding.violated == "app-connection-error":
+        if process in self._acting and self._is_outage(process, finding):
             self._machines.note(f"fails: {finding.cause}", process.name)
             process.has_failed = True
             return
@@ -356,10 +373,19 @@ class Driver:
         else:
             self.failure = process.name, ending
 
+    def _is_outage(self, action: Process, finding: Finding) -> bool:
+        """Whether an action has failed for want of a server. A command tells only its status."""
+        return finding.violated == "app-connection-error" or finding.violated == "app-exit" and any(
+            event.process == action.name and (
+                event.kind in ("connection", "notice") or event.error and event.is_handshake
+                or event.kind == "command" and (event.reply is None or event.error and event.reply
+                                                .startswith(_UNAVAILABLE)))
+            for event in self.events[self._acting[action]:])
+
     def _on_dial(self, process: Process, server: Process, port: int) -> None:
         self.reached.setdefault(server.index, set()).add(port)
         was_stopped = server.role == "service" and server.is_stopping
-        if was_stopped and self._phase == "check" and process.name == "check":
+        if was_stopped and self._phase == "check":
             raise PlayAgain(amended(self._plan, [server.index], serves_check=True))
 
     # ---- Faults.
@@ -381,9 +407,9 @@ class Driver:
                                      planned=(action.fault, action.at)))
 
     def _act(self, process: Process, action: _core.FaultAction, begins: bool) -> None:
-        if begins and process.life is None:
+        if begins and process not in self._acting:
             self._machines.start(process)
-            self._machines.host.count_hit(action.fault)
+            self._acting[process] = len(self.events)
             self.events.append(Event("fault", self._now, f"the operator runs {process.name}",
                                      planned=(action.fault, action.at)))
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import re
 from pathlib import Path
@@ -55,6 +56,7 @@ class AppExplanation:
                       and not (event.kind == "output" and event.text.strip() in in_detail)]
         self._sources = sources
         self._names_servers = len({event.server for event in self._told} - {0}) > 1
+        self._overtaken = _overtaken(self._told)
         begun = dict.fromkeys(event.transaction for event in events if event.transaction)
         self._transactions = {number: order for order, number in enumerate(begun, 1)}
 
@@ -96,7 +98,9 @@ class AppExplanation:
         parts = [f"in {library_place(event.library)}" if event.library is not None else "",
                  f"server n{event.server}" if event.server and self._names_servers else "",
                  event.peer,
-                 f"transaction {self._transactions[event.transaction]}" if event.transaction else ""]
+                 f"transaction {self._transactions[event.transaction]}" if event.transaction else "",
+                 f"answered at {event.end / 1e9:.3f} s" if event.end and id(event) in self._overtaken
+                 else ""]
         return ", ".join(filter(None, parts))
 
     def _lines(self, event: Event, width: int) -> list[str]:
@@ -165,6 +169,18 @@ class AppExplanation:
 
     def _repr_html_(self) -> str:
         return self._markup(False)
+
+
+def _overtaken(events: list[Event]) -> set[int]:
+    """The ids of the commands that were answered after one of a later row. Rows stand in the order
+    of sending, which is enough for a Redis that is alone."""
+    found, first_end = set(), math.inf
+    commands = [each for each in events if each.reply and each.end and each.protocol != "other"]
+    for event in reversed(commands) if any(each.protocol != "redis" for each in commands) else ():
+        if (event.end or 0) > first_end:
+            found.add(id(event))
+        first_end = min(first_end, event.end or 0)
+    return found
 
 
 def _has_reply(event: Event) -> bool:

@@ -10,7 +10,7 @@ from typing import Any
 
 from .. import _core
 from ..guests.programs import Entry, Program, as_entry, as_program, name_of, packed
-from ..hosting.hosts import machine_number
+from ..hosting.hosts import HOST_NAME, machine_number
 from ..hosting.prepared import prepared
 from ..hosting.processes import DataFolder, Files
 from ..hosting.supervised import environment_passed_on, launch_of
@@ -45,6 +45,11 @@ class Machine:
             raise _core.InvalidInput("prepare: needs a data folder, since only that is kept")
         if data and Path.cwd().is_relative_to(os.path.abspath(data)):
             raise _core.InvalidInput(f"data: {os.fspath(data)} would hide the current folder")
+        if data and not _can_be_mounted(Path(os.path.abspath(data))):
+            raise _core.InvalidInput(f"data: {os.fspath(data)} must exist, or be below the current "
+                                     "folder or /tmp, since a run can change no other")
+        if name and not HOST_NAME.fullmatch(name):
+            raise _core.InvalidInput(f"name: {name!r} is no host name; use letters, digits and -")
         vars(self).update(program=_as_entry("program", program), name=name, data=os.fspath(data),
                           prepare=None if prepare is None else _as_entry("prepare", prepare))
 
@@ -67,6 +72,10 @@ class Machine:
                  "prepare": self.prepare and name_of(self.prepare)}
         more = "".join(f", {name}={value}" for name, value in given.items() if value)
         return f"Machine({name_of(self.program)}{more})"
+
+
+def _can_be_mounted(folder: Path) -> bool:
+    return folder.is_dir() or folder.is_relative_to(Path.cwd()) or folder.is_relative_to("/tmp")
 
 
 def _as_entry(argument: str, given: Any) -> Entry:

@@ -68,10 +68,9 @@ class Play:
             except PlayAgain as again:
                 self.plan = again.plan
                 continue
-            if self._long_drain or not (outcome.finding.violated and self.driver.has_checked
-                                        and self._app.services):
+            if self._long_drain or not (outcome.finding.violated and self.driver.was_hurried):
                 break
-            self._long_drain = True  # the services may have been stopped with work left to do
+            self._long_drain = True
         self.remarks += [*remarks_on_hosts(self.plan, ("process", "service", "operator")),
                          *remarks_on_prepared(self._saved, self.plan),
                          *self.driver.tolerance.findings, *self._watchers.tolerated,

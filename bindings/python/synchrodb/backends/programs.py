@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import functools
 import random
+import weakref
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
@@ -18,7 +19,7 @@ from ..display.passwords import Passwords
 from ..guests import endings, traced
 from ..guests.system_calls import CallLog
 from ..histories.history import History
-from ..hosting.arranging import PlayAgain, amended, remarks_on_prepared, with_machines
+from ..hosting.arranging import PlayAgain, remarks_on_prepared, with_machines
 from ..hosting.machines import SECOND, HostedMachines
 from ..hosting.tape import decoded
 from ..hosting.watchers import Watchers, Watching
@@ -46,6 +47,14 @@ if TYPE_CHECKING:
 
 #: A call takes at least so many nanoseconds, or a workload that retries at once would hold up time.
 _SHORTEST_CALL = 100_000
+_PROBE_SECONDS = 5
+#: By the class of a system and by its test's code: the machines, as a probe has found them.
+_probed: weakref.WeakKeyDictionary[type, dict[object, tuple[_core.PlannedMachine, ...]]] = (
+    weakref.WeakKeyDictionary())
+
+
+class _Probed(Exception):
+    """Ends a probe."""
 
 
 def check_faults(system: Cluster, faults: Iterable[_core.FaultAction]) -> None:
@@ -128,8 +137,6 @@ class _VirtualStage:
         self.origin = 0
         #: None until the cluster has formed.
         self.phases: Phases | None = None
-        #: Whether a client has ended a call.
-        self.has_reports = False
         self.watchers = Watchers(backend.watching, machines, servers.operator, servers.views,
                                  lambda faults: backend.check_faults(faults, backend.workload.name))
         self._script = self._play()
@@ -184,7 +191,8 @@ class _VirtualStage:
 
     def _take_report(self, given_at: int, report: Report | None) -> None:
         if report is not None:
-            self.has_reports = True
+            if self._backend.is_probe:
+                raise _Probed
             early = given_at + _SHORTEST_CALL - self._machines.now
             take = functools.partial(self.reports.append, report)
             self._machines.after(early, take) if early > 0 else take()
@@ -209,7 +217,7 @@ class _VirtualStage:
 
     def end_faults(self) -> None:
         self.watchers.end_faults()
-        self._machines.host.end_faults()
+        self._machines.end_faults()
         self.announce("all faults end")
 
     def begin_recovery(self) -> None:
@@ -231,6 +239,7 @@ class Programs(OnSystem):
     #: Whether a violation counts only if a second run gives it too.
     confirms: bool = True
     watching: Watching = Watching()
+    is_probe: bool = False
     rules_of_repeating = (
         "The simulator decides time, random numbers and the order of threads. It does not decide "
         "what installed files hold, what the processor's RDRAND returns, or what the cluster's "
@@ -249,7 +258,31 @@ class Programs(OnSystem):
                 _core.PlannedMachine(name="operator", role="operator"))
 
     def layout(self, test: TestSpec, may_run: bool) -> Layout:
-        return Layout(self._machines(), actions=self.action_names)
+        kinds = type(self.system), self.system.client_type
+        is_ours = all(each.__module__.startswith("synchrodb.") for each in kinds if each)
+        if is_ours or not may_run or traced.unavailable():
+            return Layout(self._machines(), actions=self.action_names)
+        probed, key = _probed.setdefault(kinds[0], {}), (kinds[1], *self.needs())
+        if key not in probed:
+            probed[key] = self._probe()
+        return Layout(probed[key], actions=self.action_names)
+
+    def _probe(self) -> tuple[_core.PlannedMachine, ...]:
+        """Runs it without faults until a call has ended, to see who needs the supervisor. A run finds
+        that out by itself too, but must then boot the servers again."""
+        plan = _core.Plan(system=self.plan_system, nodes=len(self.system.nodes), time=_PROBE_SECONDS,
+                          workload=self.workload_plan(), machines=self._machines(),
+                          options=self.options)
+        probing = replace(self, watching=Watching(), is_probe=True)
+        while True:
+            try:
+                probing._play(plan)
+            except PlayAgain as again:
+                plan = again.plan
+                continue
+            except Exception:  # noqa: BLE001 (it has ended, or each run raises this again)
+                pass
+            return tuple(plan.machines)
 
     def workload_plan(self) -> _core.WorkloadPlan:
         return _core.WorkloadPlan(clients=self.workload.clients, rate=self.workload.rate)
@@ -258,6 +291,10 @@ class Programs(OnSystem):
         faults = list(faults)
         super().check_faults(faults, workload)
         check_faults(self.system, faults)
+        for action in faults:
+            if action.action and action.target.startswith(("client", "operator")):
+                raise _core.InvalidInput(f"nemesis: the action {action.action} is for nodes, not "
+                                         f"for {action.target}")
 
     def execute(self, plan: _core.Plan, **record: Any) -> Execution:
         if plan.nodes != len(self.system.nodes):
@@ -279,19 +316,11 @@ class Programs(OnSystem):
     def _until_settled(self, plan: _core.Plan,
                        record: dict[str, Any]) -> tuple[_core.Plan, Execution]:
         """Returns the plan that has been played to its end."""
-        # Code that needs the supervisor for its first call needs it in every seed.
-        known: dict[str, str] = vars(self.system).setdefault("_supervised", {})
         while True:
-            for role, why in known.items():
-                plan = amended(plan, [index for index, each in enumerate(plan.machines)
-                                      if each.role == role and not each.supervised], supervised=why)
             try:
                 return plan, self._play(plan, **record)
             except PlayAgain as again:
                 plan = again.plan
-                if vars(again).get("is_at_start"):
-                    known.update({each.role: each.supervised for each in plan.machines
-                                  if each.supervised})
 
     def _play(self, plan: _core.Plan, **record: Any) -> Execution:
         servers = simulated_servers(self.system, plan, keyspace=True, checks=self.watching.checks)
@@ -305,8 +334,7 @@ class Programs(OnSystem):
             with machines, CallLog() as call_log:
                 recording = servers.run(stage.step, **record)
         except BaseException as error:
-            vars(error).update(history=stage.phases.history() if stage.phases else [],
-                               is_at_start=not stage.has_reports)
+            vars(error).update(history=stage.phases.history() if stage.phases else [])
             raise
         done = self._judged(plan, stage, recording.result)
         done.plan = servers.completed(stage.watchers.plan)

@@ -21,10 +21,13 @@ _QUOTED = r"""(?P<quote>['"])(?P<value>(?:\\.|(?!(?P=quote))[^\\\n])+)(?P=quote)
 _BARE = r"""(?P<value>[^\s'"]+)"""
 _FLAG = rf"(?:--[\w-]*{_NAME}|--auth|-cli\b[^\n]{{0,200}}?(?<=[ '\"])-a)"
 _VARIABLE = r"(?:REQUIREPASS|PASSWORD|PASSWD|SECRET|TOKEN|_PASS|_AUTH)"
-#: The places of passwords in a text. The first is in a URL. The others follow a name, as in
-#: `--requirepass x`, `('--pass', 'x')`, `{'masterauth': 'x'}`, `password="x"` or `PGPASSWORD=x`.
+#: The places of passwords in a text. The first are in a URL and in a connection string of
+#: PostgreSQL. The others follow a name, as in `--requirepass x`, `('--pass', 'x')`,
+#: `{'masterauth': 'x'}`, `password="x"` or `PGPASSWORD=x`.
 _PLACES = [re.compile(pattern) for pattern in (
-    r"""://[^\s/:@'"]*:(?P<value>[^\s/'"]+)@""", r"""[?&]password=(?P<value>[^\s&'"]+)""",
+    r"""://[^\s/:@'"]*:(?P<value>[^\s/'"]+)@""", r"""[?&](?:password|token)=(?P<value>[^\s&'"]+)""",
+    rf"\b(?:host|hostaddr|port|user|dbname|sslmode)=[^\s,]+ +password={_BARE}",
+    r"""(?<![^\s'"])password=(?P<value>[^\s'",]+) +(?:host|hostaddr|port|user|dbname|sslmode)=""",
     rf"""{_FLAG}(?:=| +|['"], ){_QUOTED}""", rf"{_FLAG}(?:=| +)(?!-){_BARE}",
     rf"""(?i){_NAME}(?:['"]: | ?= ?|(?<=requirepass) |(?<=masterauth) ){_QUOTED}""",
     rf"{_VARIABLE}={_BARE}")]

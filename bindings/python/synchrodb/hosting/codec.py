@@ -28,7 +28,7 @@ def own_modules(code: Iterable[Any]) -> list[ModuleType]:
                           for part in getattr(each, "__mro__", [each]))
     modules = (sys.modules.get(name) for name in names if name.partition(".")[0] != "synchrodb")
     return [module for module in modules
-            if module is not None and frames.is_own(getattr(module, "__file__", None) or "")]
+            if module and (file := getattr(module, "__file__", None)) and frames.is_own(file)]
 
 
 @contextlib.contextmanager

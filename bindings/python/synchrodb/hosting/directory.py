@@ -51,8 +51,12 @@ class Directory:
         return {port for port, processes in self._listeners.items() if processes.get(process)}
 
     def is_expected(self, address: Address) -> bool:
-        """Whether the plan says that a machine is going to listen there."""
-        return address[1] in self._planned_ports
+        """Whether a machine or a service is going to listen there."""
+        return address[1] in self._planned_ports or address[0] in self._by_name
+
+    def is_of_service(self, address: Address) -> bool:
+        """Whether its host is the name of a service."""
+        return address[0] in self._by_name and self._by_name[address[0]].role == "service"
 
     def server_at(self, address: Address, draw: Callable[[], int]) -> Process | None:
         """A process that has listened there, though it may be down now."""

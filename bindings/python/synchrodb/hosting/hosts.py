@@ -24,7 +24,7 @@ from .processes import Life, Process
 from .supervised import SupervisedLife, launch_of
 
 _SHARES_NO_FILES = "without an overlay, a process under the supervisor shares no files with others"
-_HOST_NAME = re.compile(r"[a-zA-Z][\w-]*", re.ASCII)
+HOST_NAME = re.compile(r"[a-zA-Z][\w-]*", re.ASCII)
 
 
 def machine_number(index: int) -> int:
@@ -41,7 +41,7 @@ def addresses_of(plan: _core.Plan) -> dict[str, str]:
     first = ipaddress.IPv4Address("127.1.0.0")
     return {each.name.lower(): str(first + machine_number(index))
             for index, each in enumerate(plan.machines)
-            if each.role in ("service", "machine") and _HOST_NAME.fullmatch(each.name)}
+            if each.role in ("service", "machine") and HOST_NAME.fullmatch(each.name)}
 
 
 class Hosts(contextlib.ExitStack):

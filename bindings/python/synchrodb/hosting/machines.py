@@ -115,6 +115,14 @@ class HostedMachines:
                 process.life.sync()
         self.host.begin_faults()
 
+    def end_faults(self) -> None:
+        """Also starts the processes that a fault has left down."""
+        self.host.end_faults()
+        for process in self._started:
+            if process.life is None and process.lives and process.deadline is not None:
+                self.host.set_power(process.client, True)
+                process.deadline = min(process.deadline, self.now)
+
     # ---- A step.
 
     def take_news(self, host: _core.ApplicationHost, now: int) -> None:

@@ -178,9 +178,9 @@ class Network:
             return connection.server.lost_power_at >= connection.active_at
         return self._nodes.has_stopped_since(connection.node, connection.active_at)
 
-    def waiting_since(self, process: Process) -> int | None:
+    def waiting_since(self) -> int | None:
         """When a process has dialled an address that nothing serves yet."""
-        return min((each.active_at for each in self._connections.get(process, {}).values()
+        return min((each.active_at for own in self._connections.values() for each in own.values()
                     if each.is_waiting), default=None)
 
     def unserved_in_words(self, address: Address) -> str:
@@ -207,12 +207,13 @@ class Network:
             self._dial_machine(connection, server)
         elif address in self._of_redis or self._nodes.claims(address):
             self._dial_node(connection)
-        elif process.role == "machine":  # servers try their peers and daemons before these run
-            _tell(connection, "refused")
+        elif process.role == "machine" and not self.directory.is_of_service(address):
+            _tell(connection, "refused")  # servers try their peers and daemons before these run
         else:
             _tell(connection, "open")
             connection.is_presumed_open = True
-            self.unserved.setdefault(address, (process, thread, site))
+            if process.role != "machine":
+                self.unserved.setdefault(address, (process, thread, site))
 
     def listen(self, process: Process, port: int) -> None:
         """Takes the connections to a port, also those that have waited for it."""

@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from .. import _core
-from ..display.passwords import without_passwords
+from ..display.passwords import Passwords, without_passwords
 from ..display.text import whole_log
 from ..guests import system_calls
 from ..guests.refusals import Refusals
@@ -106,7 +106,7 @@ def _made(name: str, number: int, launch: Callable[[], _core.Launch]) -> Prepare
         if problem:
             raise PrepareFailed("\n".join(filter(None, [
                 f"prepare: the command of {name} {problem}",
-                without_passwords(whole_log(output)), refusals.in_full()])))
+                Passwords().mask(without_passwords(whole_log(output))), refusals.in_full()])))
         # A folder comes before what it holds.
         files = dict(sorted(machine.files().items(), key=lambda file: file[0].split("/")))
     finally:

@@ -19,6 +19,9 @@ from .views import MachineView, View
 if TYPE_CHECKING:  # agents need cloudpickle, which most tests do without
     from .agents import Agent
 
+#: An invariant that has waited so long is called again, since its connection may be dead.
+_PATIENCE = 5 * SECOND
+
 
 class Watcher(Protocol):
     """An invariant or a live nemesis: a function that is called at intervals, or at set times."""
@@ -66,7 +69,8 @@ class Watching(NamedTuple):
 
 @dataclass
 class _Asked:
-    is_open: bool = False
+    #: When it was called, unless that call has ended.
+    open_since: int | None = None
     has_answered: bool = False
     last_error: str = ""
 
@@ -103,9 +107,10 @@ class Watchers:
 
     def doubts(self) -> list[Finding]:
         """An invariant whose servers have never answered has checked nothing."""
-        return [unknown(f"the invariant {invariant.name} never got an answer", asked.last_error)
+        return [unknown(f"the invariant {invariant.name} never got an answer",
+                        asked.last_error or "It still waits; give its calls a timeout.")
                 for invariant, asked in zip(self._watching.invariants, self._asked)
-                if asked.last_error and not asked.has_answered]
+                if (asked.last_error or asked.open_since is not None) and not asked.has_answered]
 
     def _schedule(self, watcher: Watcher, what: str, look: Callable[[], None]) -> None:
         times = [round(_core.seconds(each) * SECOND) for each in watcher.at]
@@ -132,14 +137,15 @@ class Watchers:
 
     def _check(self, position: int) -> None:
         assert self._operator is not None
-        if not self._asked[position].is_open:
-            self._asked[position].is_open = True
+        asked, now = self._asked[position], self._machines.now
+        if asked.open_since is None or now - asked.open_since > _PATIENCE:
+            asked.open_since = now
             self._operator.call("inspect", position, self._view(), concurrent=True,
                                 then=functools.partial(self._judge, position))
 
     def _judge(self, position: int, result: tuple[object, str]) -> None:
         (said, error), asked = result, self._asked[position]
-        asked.is_open, asked.last_error = False, error
+        asked.open_since, asked.last_error = None, error
         asked.has_answered |= not error
         if said is None:
             return

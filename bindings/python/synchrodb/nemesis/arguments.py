@@ -82,7 +82,8 @@ def checked_targets(targets: Any) -> str | tuple[NodeOrName, ...]:
     indexes = [one for one in several if not is_node_name(one)]
     for one in indexes:
         if isinstance(one, bool) or not isinstance(one, int):
-            raise TypeError(f"targets: must be a word, or names or indexes of nodes, not {one!r}")
+            raise TypeError(f"targets: must be a word, or names or indexes of nodes, not {one!r}"
+                            + "; give each other machine a fault of its own" * isinstance(one, str))
     if not several or min(indexes, default=0) < 0:
         refuse("targets", "needs indexes of nodes, from 0, or their names")
     return several

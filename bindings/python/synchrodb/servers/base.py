@@ -311,8 +311,7 @@ class Cluster(Operated):
         self._check_size(nodes)
         made = object.__new__(type(self))
         vars(made).update(vars(self), simulated=simulated)
-        for own in ("folder", "_supervised"):
-            vars(made).pop(own, None)
+        vars(made).pop("folder", None)
         if simulated and self._port is None:
             made._port = _SIMULATED_PORT
         made._reset(nodes)

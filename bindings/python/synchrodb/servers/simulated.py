@@ -80,7 +80,7 @@ class SimulatedServers:
         #: The copy that starts the servers.
         self.cluster = system.unstarted_copy(plan.nodes, simulated=True)
         self.code = AgentCode([Operator, type(system), system.client_type, *checks, *code],
-                              system.cpu_limit)
+                              max(system.cpu_limit, Cluster.cpu_limit))
         #: Whether the cluster has formed and settled; see also `await_recovery`.
         self.ready = False
         self.health = Health(self.cluster, plan.tolerated)
