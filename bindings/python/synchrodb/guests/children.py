@@ -117,6 +117,9 @@ class Child:
         self._readable.register(self._channel, select.POLLIN)
         with theirs:
             self._pid = zygote.fork(theirs.fileno())
+        # The two take turns. A run that keeps to one core would wake another for each turn.
+        with contextlib.suppress(OSError):
+            os.sched_setaffinity(self._pid, os.sched_getaffinity(0))
         self.send({"entry": packed(entry), "folder": os.getcwd(), "debug": bool(app.debug),
                    "path": [os.path.abspath(each) for each in sys.path],
                    "environment": dict(os.environ), "cpu_limit": float(app.cpu_limit), **facts})

@@ -82,7 +82,7 @@ class Hosts(contextlib.ExitStack):
         child = Child(self._zygotes[id(guest)], guest, process.entry, url=URL, seed=seed,
                       run_folder=self.folder._asdict(), service=process.is_service,
                       number=machine_number(process.index) if process.is_agent else self._started,
-                      hostname=f"app{process.client}", preempt=not process.is_agent)
+                      hostname=f"app{process.client}", is_agent=process.is_agent)
         return GreenletLife(child, guest.debug)
 
     def weigh(self, finding: Finding, failed: str, ending: dict[str, Any]) -> Finding:

@@ -504,7 +504,8 @@ class RealNemesis:
         joins. Else the cluster would wait for voters that never answer, and a newcomer for a
         leader that does not know it."""
         deadline = time.monotonic() + seconds
-        while self._newcomers or self._leavers or self._cluster.gone:
+        is_ours = hasattr(self._cluster, "remove")  # another system's actions see to their members
+        while self._newcomers or self._leavers or is_ours and self._cluster.gone:
             try:
                 via = self._cluster.leader(10)
                 operator = self._cluster.nodes[via].administration(10)

@@ -36,6 +36,8 @@ class Reporter:
         self.on_failure: Callable[[dict[str, Any]], None] | None = None
         #: Whether the program has started this process, rather than the tester.
         self.is_child = False
+        #: Whether it runs the tester's own code, whose source lines no explanation shows.
+        self.is_agent = False
         #: Called before virtual time can move on.
         self.before_step: Callable[[], None] = lambda: None
 

@@ -111,7 +111,8 @@ def serve(descriptor: int, job: dict[str, Any], private: list[str]) -> NoReturn:
     file_times.begin(job["run_folder"]["private"], job["run_folder"]["began"])
     if "service" in job:  # of an application, whose test may tolerate a failure
         reporter.on_failure = lambda failure: reporter.actions.append(("failure", failure))
-    if job.get("preempt"):
+    reporter.is_agent = job.get("is_agent", False)
+    if "service" in job and not reporter.is_agent:
         preemption.allow(job["seed"])
         entry.tracers.append(preemption.trace)
     scheduler.spawn(lambda: entry.run(job["entry"]), threads.MAIN)

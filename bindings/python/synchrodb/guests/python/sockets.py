@@ -64,7 +64,8 @@ class Connection:
 
     def write(self, data: Any) -> None:
         """Sends bytes."""
-        reporter.actions.append(("write", self.number, bytes(data), *origin_of_call()))
+        origin = () if reporter.is_agent else origin_of_call()
+        reporter.actions.append(("write", self.number, bytes(data), *origin))
 
     def take(self, size: int) -> bytes:
         """Up to so many of the bytes that have arrived."""
@@ -167,12 +168,14 @@ class Socket:
     def recv(self, size: int, flags: int = 0) -> bytes:
         """Waits for bytes; none: the other end has closed."""
         connection = self._connected()
-        if flags & socket.MSG_DONTWAIT and not connection.readable():
+        if flags and flags & socket.MSG_DONTWAIT and not connection.readable():
             scheduler.poll(POLL_WEIGHT)
             raise os_error(errno.EAGAIN)
         self._wait(connection.readable)
         if not connection.input and connection.state in ("reset", "refused"):
             raise os_error(errno.ECONNRESET if connection.state == "reset" else errno.ECONNREFUSED)
+        if not flags:
+            return connection.take(size)
         if flags & socket.MSG_WAITALL:
             self._wait(lambda: len(connection.input) >= size or connection.state != "open")
         return bytes(connection.input[:size]) if flags & socket.MSG_PEEK else connection.take(size)
