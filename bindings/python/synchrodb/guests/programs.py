@@ -182,7 +182,10 @@ def libraries_of(app: Guest) -> tuple[str, ...]:
         elif hasattr(entry, "libraries"):  # a test of pytest's, or an agent
             named += getattr(entry, "libraries")
         elif code is not None:
-            names |= imports_of_file(code.co_filename)
+            names |= (imported := imports_of_file(code.co_filename))
+            # Its process imports its module, which usually describes the test too.
+            if "synchrodb" in imported and _unwrapped(entry).__module__ != "__main__":
+                named.append("synchrodb.test")
     folders = {os.path.dirname(entry.file) for entry in app.entries if isinstance(entry, Program)}
 
     def is_library(package: str) -> bool:
