@@ -15,8 +15,9 @@ from importlib.util import resolve_name
 PACKAGE = "synchrodb"
 FOLDER = "bindings/python"
 # They import by computed names, which this check cannot follow; no module imports the first.
-# The last imports only the libraries of an application.
-MAY_COMPUTE_NAMES = {"synchrodb", "synchrodb.guests.python.zygote"}
+# The others only load ahead what an application's processes are going to import.
+MAY_COMPUTE_NAMES = {"synchrodb", *(f"synchrodb.guests.python.{name}"
+                                    for name in ("zygote", "preload_django", "preload_pytest"))}
 # These import only each other, and patch private names of Python's own library.
 IN_GUESTS = "synchrodb.guests.python."
 

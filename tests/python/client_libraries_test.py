@@ -15,8 +15,8 @@ from synchrodb import nemesis, workloads
 pytestmark = simulates
 
 POSTGRES = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
-CERTIFICATE = ("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=node "
-               "-keyout key.pem -out certificate.pem")
+CERTIFICATE = ("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "
+               "-subj /CN=node -keyout key.pem -out certificate.pem")
 UPSERT = "INSERT INTO t VALUES ({0}, {1}) ON CONFLICT (key) DO UPDATE SET value = excluded.value"
 
 
@@ -112,7 +112,8 @@ class Kazoo(Library):
     def open(self, host, port):
         from kazoo import client, exceptions, handlers
 
-        type(self).unknown_errors = (exceptions.KazooException, handlers.threading.KazooTimeoutError)
+        type(self).unknown_errors = (exceptions.KazooException,
+                                     handlers.threading.KazooTimeoutError)
         self.client = client.KazooClient(self.address)
         self.client.start(self.timeout)
 
@@ -256,7 +257,8 @@ class Mosquitto(System):
     program, client_type = "/usr/sbin/mosquitto", Paho
 
     def command(self, node):
-        (node.folder / "conf").write_text(f"listener {node.port} {node.host}\nallow_anonymous true\n")
+        (node.folder / "conf").write_text(
+            f"listener {node.port} {node.host}\nallow_anonymous true\n")
         return [self.binary, "-c", "conf"]
 
 
@@ -267,17 +269,19 @@ def with_client(kind, client):
 OUTAGE = nemesis.power_outage(at=1)
 PAUSE = nemesis.pause(at=1, lasting=0.3)
 #: The library's module, its system, the number of nodes and of clients, and a fault.
-CASES = [("redis", RedisWithTls, 1, 2, OUTAGE), *(pytest.param(*each, marks=pytest.mark.long) for each in [
+HEAVY = [
     ("psycopg", with_client(Postgres, Psycopg), 1, 2, OUTAGE),
     ("asyncpg", with_client(Postgres, Asyncpg), 1, 2, OUTAGE),
     ("kazoo", ZooKeeper, 3, 2, OUTAGE), ("etcd3", with_client(sdb.Etcd, Grpc), 3, 2, OUTAGE),
     ("pymongo", MongoDB, 1, 2, PAUSE), ("pika", RabbitMQ, 1, 1, PAUSE),
-    ("paho", Mosquitto, 1, 1, PAUSE)])]
+    ("paho", Mosquitto, 1, 1, PAUSE)]
+CASES = [("redis", RedisWithTls, 1, 2, OUTAGE),
+         *(pytest.param(*each, marks=pytest.mark.long) for each in HEAVY)]
 
 
 @pytest.mark.parametrize("library, kind, nodes, clients, faults", CASES,
                          ids=lambda value: value if isinstance(value, str) else "")
-def test_a_library_serves_a_workload_under_a_fault_and_repeats(library, kind, nodes, clients, faults):
+def test_a_library_serves_a_workload_and_repeats(library, kind, nodes, clients, faults):
     if not (importlib.util.find_spec(library) and shutil.which(kind.program)):
         pytest.skip(f"{library} or {kind.program} is missing")
     test = sdb.Test(time_limit=4, workload=workloads.register(clients=clients, rate=20),

@@ -349,4 +349,5 @@ def test_an_invariant_that_never_returns_has_checked_nothing():
         socket.create_connection(("db", 7000)).recv(1)
 
     app = sdb.App(machines=[journal()], processes=[write_five])
-    assert sdb.Test(workload=app, invariants=[waits]).simulate(1).cause.endswith("never got an answer")
+    run = sdb.Test(workload=app, invariants=[waits]).simulate(1)
+    assert run.cause.endswith("never got an answer")

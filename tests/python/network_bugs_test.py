@@ -1,6 +1,7 @@
 """Common bugs between services, databases and brokers are found, and their mended twins pass."""
 
 import importlib.util
+import re
 import runpy
 import shutil
 from pathlib import Path
@@ -34,18 +35,17 @@ BUGS = {
     "jobs": Bug("psycopg2", "AssertionError", ["UPDATE jobs", "db, transaction"], {
         "LIMIT 1": "LIMIT 1 FOR UPDATE SKIP LOCKED"}),
     "outbox": Bug("psycopg2", "AssertionError", ["INSERT INTO outbox", "COMMIT"], {
-        " WHERE id > (SELECT position FROM relay) ORDER BY id": " ORDER BY id FOR UPDATE",
-        "UPDATE relay SET position = %s": "DELETE FROM outbox WHERE id = %s",
-        'cursor.execute("INSERT INTO outbox (event) VALUES (%s) ON CONFLICT DO NOTHING RETURNING id",':
-            'cursor.execute("WITH new AS (INSERT INTO orders VALUES (%s) ON CONFLICT DO NOTHING "\n'
-            '"RETURNING name) INSERT INTO outbox (event) SELECT name FROM new",'}),
+        "WHERE id > (SELECT position FROM relay) ORDER BY id": "WHERE NOT sent FOR UPDATE",
+        "UPDATE relay SET position = %s": "UPDATE outbox SET sent = true WHERE id = %s",
+        "event text UNIQUE": "event text UNIQUE, sent boolean DEFAULT false"}),
     "sensor": Bug("httpx uvicorn", "RemoteProtocolError", ["PUT /readings", "had been idle for"], {
         "httpx.NetworkError, httpx.TimeoutException": "httpx.TransportError"}),
     "guest_list": Bug("etcd3", "AssertionError", ["cut off"], {
         'etcd.put("guests", " ".join([*guests, guest]))':
             'does = etcd.transactions\n'
-            '        if not etcd.transaction([does.value("lock") == str(lease.id)],\n'
-            '                                [does.put("guests", " ".join([*guests, guest]))], [])[0]:\n'
+            '        put = does.put("guests", " ".join([*guests, guest]))\n'
+            '        is_held = does.value("lock") == str(lease.id)\n'
+            '        if not etcd.transaction([is_held], [put], [])[0]:\n'
             '            return False'}),
     "receipts": Bug("psycopg2", "AssertionError", ["UPDATE 0", "COMMIT"], {
         '    insist("RPUSH", "tasks", order)\n': "",
@@ -94,3 +94,20 @@ def test_the_default_faults_find_the_bug_and_it_is_explained(name, load):
 def test_the_mended_twin_passes(name, load):
     done = sdb.campaign(load(name, BUGS[name].mend), range(BUGS[name].seeds))
     assert done.verdict == "ok", str(done)
+
+
+@pytest.mark.long
+def test_the_recipe_of_the_manual_finds_its_bug_and_its_cure_passes(tmp_path, monkeypatch):
+    pytest.importorskip("psycopg2")
+    monkeypatch.chdir(tmp_path)
+    page = (Path(__file__).parents[2] / "docs/testbed/services.md").read_text()
+
+    def runs_of(page):
+        for text, name in re.findall(r"(?s)```py\n(# (\w+\.py)\n.*?)```", page):
+            Path(name).write_text(text)
+        return map(runpy.run_path("test_bank.py")["test"].simulate, range(30))
+
+    assert "was booked twice" in next(run for run in runs_of(page) if not run.ok).detail
+    cured = page.replace("(name text)", "(name text PRIMARY KEY)").replace(
+        "VALUES (%s)", "VALUES (%s) ON CONFLICT DO NOTHING")
+    assert all(run.ok for run in runs_of(cured))

@@ -1,4 +1,4 @@
-"""Plays an application in a simulated world: its phases, and what the ends of its processes mean."""
+"""Plays an application in a simulated world: its phases, and what each process's end means."""
 
 from __future__ import annotations
 
@@ -115,7 +115,7 @@ class Driver:
         return ""
 
     def silent_server(self) -> Finding | None:
-        """About a machine or a service that was dialled by its name at a port that it never opened."""
+        """About a server that was dialled by its name, at a port that it never opened."""
         for host, port in self._network.unserved:
             if (server := self._network.directory.called(host)) is not None:
                 return unknown(f"{server.name} did not listen at port {port}",
@@ -254,8 +254,8 @@ class Driver:
         yield from self._await_recovery()
         yield from self._wait(lambda: not self._acting, self._limit)
         for action in self._acting:
-            yield from self._give_up(unknown(
-                f"the action {action.name} did not end within the time limit of {self._plan.time:g} s"))
+            yield from self._give_up(unknown(f"the action {action.name} did not end within the "
+                                             f"time limit of {self._plan.time:g} s"))
 
     def _await_recovery(self) -> Iterator[int]:
         """A machine has recovered if it has listened at its ports for a while."""

@@ -97,10 +97,11 @@ class AppExplanation:
         """The library that sent a command, the server that it went to, and its transaction."""
         parts = [f"in {library_place(event.library)}" if event.library is not None else "",
                  f"server n{event.server}" if event.server and self._names_servers else "",
-                 event.peer,
-                 f"transaction {self._transactions[event.transaction]}" if event.transaction else "",
-                 f"answered at {event.end / 1e9:.3f} s" if event.end and id(event) in self._overtaken
-                 else ""]
+                 event.peer]
+        if event.transaction:
+            parts.append(f"transaction {self._transactions[event.transaction]}")
+        if event.end and id(event) in self._overtaken:
+            parts.append(f"answered at {event.end / 1e9:.3f} s")
         return ", ".join(filter(None, parts))
 
     def _lines(self, event: Event, width: int) -> list[str]:

@@ -90,7 +90,7 @@ def _is_used_after_expiry(history: list[Event]) -> bool:
 
 def key_histories(events: list[Event], failure: str) -> dict[str, list[Event]]:
     """The history of the key in question: a recent one that the text of the failure names, or else
-    that of the last reply, if Redis gave it. And that of a key that has expired under its holder."""
+    that of the last reply, if Redis gave it. And that of a key that expired under its holder."""
     by_key: dict[str, list[Event]] = {}
     for event in events:
         for key in dict.fromkeys(keys_of(event)):

@@ -148,7 +148,8 @@ class _VirtualStage:
         machines.take_news(host, now)
         self._servers.step(host, now, faults)
         for serial, action, begins, victims in faults:
-            if victims and not action.nodes and not machines.strike(serial, action, begins, victims):
+            is_aimed = victims and not action.nodes
+            if is_aimed and not machines.strike(serial, action, begins, victims):
                 name = machines.plan.machines[victims[0]].name
                 self._servers.note("fault", describe_fault(action, begins, process=name))
         while health.ending is None:
@@ -166,7 +167,8 @@ class _VirtualStage:
             where = f" at {endings.Sources(process.guest).cited(site)}" * (site is not None)
             raise _core.Unsupported(
                 f"system: a connection to {address[0]}:{address[1]} is not available in the "
-                f"simulator, where a cluster's code reaches only its nodes\n  {process.name}{where}")
+                f"simulator, where a cluster's code reaches only its nodes\n"
+                f"  {process.name}{where}")
 
     def _play(self) -> Iterator[int]:
         servers, machines, backend = self._servers, self._machines, self._backend
@@ -208,7 +210,8 @@ class _VirtualStage:
         return not self._servers.ready
 
     def give(self, client: int, order: Order) -> None:
-        agent, take = self._clients[client], functools.partial(self._take_report, self._machines.now)
+        agent = self._clients[client]
+        take = functools.partial(self._take_report, self._machines.now)
         if order.call is None and not agent.has_begun:
             return
         node = order.node.id if order.node else min(self.cluster.nodes)
@@ -268,11 +271,11 @@ class Programs(OnSystem):
         return Layout(probed[key], actions=self.action_names)
 
     def _probe(self) -> tuple[_core.PlannedMachine, ...]:
-        """Runs it without faults until a call has ended, to see who needs the supervisor. A run finds
-        that out by itself too, but must then boot the servers again."""
-        plan = _core.Plan(system=self.plan_system, nodes=len(self.system.nodes), time=_PROBE_SECONDS,
-                          workload=self.workload_plan(), machines=self._machines(),
-                          options=self.options)
+        """Runs it without faults until a call has ended, to see who needs the supervisor. A run
+        finds that out by itself too, but must then boot the servers again."""
+        plan = _core.Plan(system=self.plan_system, nodes=len(self.system.nodes),
+                          time=_PROBE_SECONDS, workload=self.workload_plan(),
+                          machines=self._machines(), options=self.options)
         probing = replace(self, watching=Watching(), is_probe=True)
         while True:
             try:

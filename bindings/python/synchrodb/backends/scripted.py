@@ -15,7 +15,7 @@ from ..display.described import is_ours
 from ..forms import node_index
 from ..generators.planned import generator_for
 from ..histories.history import History
-from ..hosting.watchers import InvariantSpec, LiveNemesisSpec, Watcher
+from ..hosting.watchers import InvariantSpec, LiveNemesisSpec
 from ..verdict import IDLE_CLIENTS, Finding, of_checker, of_world
 from ..workloads.base import Call, Outcome, Workload
 from ..workloads.interpreter import Interpreter

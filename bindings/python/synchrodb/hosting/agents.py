@@ -6,6 +6,7 @@ import itertools
 import sys
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from types import ModuleType
 from typing import Any
 
 from .. import _core
@@ -104,7 +105,8 @@ class Agent:
     def _copy_of_handler(self) -> bytes:
         handler, shared = self._handler()
         # If the code uses a global that cannot be copied, such as a lock, its module is imported.
-        for modules in (self.codec.modules, []):
+        choices: list[list[ModuleType]] = [self.codec.modules, []]
+        for modules in choices:
             self.codec = Codec(modules)
             try:
                 return self.codec.dumps(handler, share=shared)

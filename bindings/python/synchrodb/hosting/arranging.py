@@ -75,7 +75,7 @@ def remarks_on_hosts(plan: _core.Plan, roles: Iterable[str]) -> list[Finding]:
             by_cause.setdefault(machine.supervised.partition(" (")[0], []).append(machine)
     return [remark(f"{first.name} runs under the supervisor, without source lines for its commands "
                    f"and without pdb: greenlets cannot host {first.supervised}"
-                   + f". The same holds for {', '.join(each.name for each in more[:5])}" * bool(more)
+                   + f". The same goes for {', '.join(each.name for each in more[:5])}" * bool(more)
                    + " and more" * (len(more) > 5))
             for first, *more in by_cause.values()]
 

@@ -48,8 +48,8 @@ class _NotPlain(Exception):
 
 
 class _PlainPickler(pickle.Pickler):
-    """Takes only built-in values and the testbed's own tuples, such as a call and its outcome. It is
-    several times as fast, since no Python code looks at the built-in ones."""
+    """Takes only built-in values and the testbed's own tuples, such as a call and its outcome. It
+    is several times as fast, since no Python code looks at the built-in ones."""
 
     def reducer_override(self, value: Any) -> Any:
         kind = value if isinstance(value, type) else type(value)
@@ -59,7 +59,7 @@ class _PlainPickler(pickle.Pickler):
 
 
 class Codec:
-    """One side's. Instances that both sides have travel as their numbers, so they keep their identity.
+    """One side's. Instances that both sides have travel as numbers, and so keep their identity.
 
     The code of `modules` is copied, since an agent may be unable to import them, and importing a
     script would run it.
@@ -107,7 +107,7 @@ class Codec:
         if data.startswith(_PLAIN):
             return pickle.loads(data[1:])
         unpickler = pickle.Unpickler(io.BytesIO(data))
-        unpickler.persistent_load = self._shared.__getitem__  # type: ignore[method-assign]
+        setattr(unpickler, "persistent_load", self._shared.__getitem__)
         value = unpickler.load()
         self._add(unpickler.load())
         return value

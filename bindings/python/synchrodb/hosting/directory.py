@@ -64,4 +64,6 @@ class Directory:
         if (named := self._by_name.get(address[0])) is not None:
             return named if named in known else None
         choice = [each for each, listens in known.items() if listens] or list(known)
-        return choice[draw() % len(choice)] if len(choice) > 1 else next(iter(choice), None)
+        if not choice:
+            return None
+        return choice[draw() % len(choice)] if len(choice) > 1 else choice[0]

@@ -28,7 +28,7 @@ HOST_NAME = re.compile(r"[a-zA-Z][\w-]*", re.ASCII)
 
 
 def machine_number(index: int) -> int:
-    """The number from which one of the plan's machines has its address. Those of nodes are lower."""
+    """The number that gives one of the plan's machines its address. Those of nodes are lower."""
     return 257 + index
 
 

@@ -16,7 +16,7 @@ import stat
 import zlib
 from collections.abc import Callable
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from .. import _core
 from ..display.passwords import Passwords, without_passwords
@@ -59,7 +59,7 @@ def cache_folder() -> Path:
     return Path(home, "synchrodb", "prepared")
 
 
-def prepared(name: str, number: int, inputs: object,
+def prepared(name: str, number: int, inputs: Any,
              launch: Callable[[], _core.Launch]) -> Prepared:
     """The files that `launch` leaves on the machine of this name and number. `inputs`: plain values
     that say all that the launch is made of."""

@@ -1,4 +1,4 @@
-"""What invariants and live nemeses see of a run of programs, and the handler that runs the former."""
+"""What invariants and live nemeses see of a run of programs, and what runs the invariants."""
 
 from __future__ import annotations
 

@@ -160,8 +160,9 @@ def _strikes(name: str, strikes: Strikes, setting: Setting, span: float,
 def _victims(name: str, setting: Setting) -> Sequence[str]:
     """Those at which the swarm aims a fault, besides the nodes."""
     layout = setting.layout
-    return {"pause-clock-running": [each.name for each in layout.machines if each.role == "machine"],
-            "restart": layout.with_data, "crash": layout.with_data, "delay": ["all"],
+    servers = [each.name for each in layout.machines if each.role == "machine"]
+    return {"pause-clock-running": servers, "restart": layout.with_data, "crash": layout.with_data,
+            "delay": ["all"],
             "partition-isolate-one": [each.name for each in layout.machines
                                       if each.role != "operator"],
             ACTION: layout.actions}.get(name, ())

@@ -113,7 +113,8 @@ def _said_in(rows: list[Row], position: int, clients: int) -> list[int]:
     """The positions of the requests that a client has made for an operation."""
     operation = rows[position]
     first = bisect.bisect_right(rows, operation.begin, key=lambda row: row.time)
-    return [at for at in range(first, position) if operation.is_operation and rows[at].kind == "said"
+    return [at for at in range(first, position)
+            if operation.is_operation and rows[at].kind == "said"
             and rows[at].text.startswith(f"client-{operation.process % clients}: ")]
 
 

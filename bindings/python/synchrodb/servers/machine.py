@@ -17,9 +17,9 @@ class MachineEvent(NamedTuple):
     """Something that happened to the servers of a simulated run.
 
     `time`: nanoseconds of the run. `node`: an id; 0: several or none. `kind`: `"output"` (a line of
-    the log), `"fault"`, `"leader"`, `"phase"`, `"said"` (between a client and the node), `"power-lost"`
-    (what that took), or what became of the node's programs: `"started"`, `"stopping"`, `"stopped"`,
-    `"exited"`, `"exited-on-disk-fault"`, `"refused"` or `"gave-up"`.
+    the log), `"fault"`, `"leader"`, `"phase"`, `"said"` (between a client and the node),
+    `"power-lost"` (what that took), or what became of the node's programs: `"started"`,
+    `"stopping"`, `"stopped"`, `"exited"`, `"exited-on-disk-fault"`, `"refused"` or `"gave-up"`.
     """
 
     time: int
@@ -72,8 +72,8 @@ class Machine:
     @staticmethod
     def refuse(*_: object) -> NoReturn:
         """A run suffers only the faults of its plan."""
-        raise _core.Unsupported("system: in the simulator only the nemesis changes links and pauses "
-                                "nodes, and only the nemesis and a cluster's actions start and "
+        raise _core.Unsupported("system: in the simulator only the nemesis changes links and "
+                                "pauses nodes, and only it and a cluster's actions start and "
                                 "stop them")
 
     start = send = kill = wait = wipe = refuse

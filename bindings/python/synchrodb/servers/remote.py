@@ -215,7 +215,7 @@ class Operator(_Copy, Inspector):
 
     def begin(self) -> None:
         super().begin()
-        #: The methods under way: their threads, their names, how long they may take, and until when.
+        #: Of each method under way: its thread, its name, how long it may take, and until when.
         self._waits: dict[object, tuple[int, str, float, float]] = {}
         self._acting: set[int] = set()
         for name in _ASKING_METHODS:
@@ -242,10 +242,11 @@ class Operator(_Copy, Inspector):
         """Carries out an action. Returns why it has failed, if the servers have not let it end."""
         failure = ""
         self._acting.add(threading.get_ident())
+        errors: tuple[type[BaseException], ...] = (*no_answer(self.cluster), ClusterError)
         try:
             self._bounded(getattr(self.cluster, name), name, _WAITS_OF_ACTION)(
                 self.cluster.nodes[node_id])
-        except (*no_answer(self.cluster), ClusterError) as error:
+        except errors as error:
             failure = reason(error).partition("\n")[0]
         self._acting.clear()
         self._tell_members()
@@ -292,6 +293,7 @@ def _place_of(thread: int) -> str:
     strand = scheduler.strands.get(thread)
     stack = traceback.extract_stack(strand.gr_frame if strand else sys._current_frames()[thread])
     ours = os.path.dirname(os.path.dirname(__file__)) + os.sep
-    frame = next((each for each in reversed(stack)
-                  if frames.is_own(each.filename) and not each.filename.startswith(ours)), stack[-1])
+    own = [each for each in stack
+           if frames.is_own(each.filename) and not each.filename.startswith(ours)]
+    frame = (own or stack)[-1]
     return f"{frame.name} ({os.path.basename(frame.filename)}:{frame.lineno})"

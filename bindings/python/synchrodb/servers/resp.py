@@ -10,7 +10,6 @@
 
 from __future__ import annotations
 
-import importlib
 from collections.abc import Iterable
 from typing import Any, ClassVar, NamedTuple
 
@@ -106,7 +105,11 @@ class Connection:
                 raise _core.Unavailable(f"{address}: {reply}")
 
     def _raw_class(self) -> Any:
-        return SocketResp if self.is_simulated else importlib.import_module(".._net", __package__).Resp
+        if self.is_simulated:
+            return SocketResp
+        from .. import _net
+
+        return _net.Resp
 
     def __enter__(self) -> Connection:
         return self

@@ -41,6 +41,8 @@ _ENDINGS = ("stopped", "exited", "gave-up")
 class ClusterAgent(Agent):
     """An agent with a copy of the cluster, which gets the tester's news before each call."""
 
+    shared: SharedAttributes
+
     def __init__(self, servers: SimulatedServers, machines: HostedMachines, index: int,
                  handler: Callable[[], object]) -> None:
         cluster = self._cluster = servers.cluster
@@ -316,7 +318,8 @@ class SimulatedServers:
 
     def _on_acted(self, failure: str) -> None:
         name, node_id = self._actions.popleft()
-        self.note("fault", f"{name} has failed: {failure}" if failure else f"{name} is done", node_id)
+        self.note("fault", f"{name} has failed: {failure}" if failure else f"{name} is done",
+                  node_id)
         self.health.disturbed.update(dict.fromkeys(self.cluster.nodes, self._now))
         if not failure:
             self._host.count_hit("operator-action")

@@ -61,8 +61,8 @@ class _Program:
             reply = None
         if not isinstance(reply, dict) or reply.get("type") not in ("ok", "fail", "info"):
             raise self._failure(
-                f'has answered {line[:200]!r}. It must print one JSON object for each request, with '
-                'the "type" "ok", "fail" or "info", and log to standard error')
+                f'has answered {line[:200]!r}. It must print one JSON object for each request, '
+                'with the "type" "ok", "fail" or "info", and log to standard error')
         return reply
 
     def _failure(self, what: str) -> _core.Error:
@@ -91,7 +91,7 @@ class JsonLinesClient(KeyValueClient):
     """A client in another language. A subclass names its `command` and its `operations`.
 
     The program gets one JSON object a line on standard input: `f`, the name of an operation of
-    `KeyValueClient`; that operation's arguments, by their names; and the `address` and the `timeout`
+    `KeyValueClient`; that operation's arguments, by name; and the `address` and the `timeout`
     of the call. It answers each with one line: `{"type": "ok", "value": …}`; `"fail"` if the call
     certainly had no effect; or `"info"` if nobody knows. The last two may have an `error`.
 

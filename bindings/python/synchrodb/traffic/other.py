@@ -13,7 +13,7 @@ from .exchange import Excerpt, Exchange, one_line, sized
 
 _MAX_HEARTBEAT = 16
 _MAX_UNFINISHED = 128
-#: Bytes without a word are often an acknowledgement. What comes later than this is no reply to them.
+#: Bytes without a word are often an acknowledgement. What comes later is no reply to them.
 _MAX_REPLY_NS = 100_000_000
 _RUN = re.compile(rb"[ -~]{3,}")
 _LOGIN = (r"(?<!EX)PLAIN|MQTT\b|MQIsdp|sasl(?:Start|Continue)|^CONNECT(?= \{)"

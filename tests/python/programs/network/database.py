@@ -21,7 +21,7 @@ class Database:
         self._connection = None
 
     def run(self, work, *arguments):
-        """Calls `work(cursor, *arguments)` in a transaction, until one is known to have committed."""
+        """Calls `work(cursor, *arguments)` in a transaction, until one has surely committed."""
         while True:
             try:
                 self._connection = self._connection or psycopg2.connect(

@@ -19,7 +19,8 @@ def lock(etcd):
     """Returns the lease that holds the lock."""
     while True:
         lease, does = etcd.lease(2), etcd.transactions
-        if etcd.transaction([does.create("lock") == 0], [does.put("lock", str(lease.id), lease)], [])[0]:
+        put = does.put("lock", str(lease.id), lease)
+        if etcd.transaction([does.create("lock") == 0], [put], [])[0]:
             return lease
         time.sleep(0.3)
 

@@ -7,6 +7,8 @@ import time
 import pika
 import synchrodb as sdb
 
+OUTAGES = (pika.exceptions.AMQPError,
+           pika.adapters.utils.connection_workflow.AMQPConnectorException)
 MAILS = [f"mail-{number}" for number in range(1, 21)]
 SENT = pathlib.Path("sent.txt")
 
@@ -27,7 +29,7 @@ def shop():
                 channel.basic_publish("", "mails", mails[0], pika.BasicProperties(delivery_mode=2))
                 mails.pop(0)
                 channel.connection.sleep(0.3)
-        except (pika.exceptions.AMQPError, pika.adapters.utils.connection_workflow.AMQPConnectorException):
+        except OUTAGES:
             time.sleep(1)
 
 
@@ -45,7 +47,7 @@ def mailer():
             channel.start_consuming()
         except pika.exceptions.ConnectionClosedByBroker:
             break
-        except (pika.exceptions.AMQPError, pika.adapters.utils.connection_workflow.AMQPConnectorException):
+        except OUTAGES:
             time.sleep(1)
 
 

@@ -30,7 +30,8 @@ def shop(name):
 
 
 def pass_on(cursor):
-    cursor.execute("SELECT id, event FROM outbox WHERE id > (SELECT position FROM relay) ORDER BY id")
+    cursor.execute(
+        "SELECT id, event FROM outbox WHERE id > (SELECT position FROM relay) ORDER BY id")
     for number, event in cursor.fetchall():
         cursor.execute("INSERT INTO published VALUES (%s)", [event])
         cursor.execute("UPDATE relay SET position = %s", [number])
@@ -45,7 +46,7 @@ def relay():
 
 def audit():
     for order, events in database.Database().execute(
-            "SELECT name, count(event) FROM orders LEFT JOIN published ON event = name GROUP BY name"):
+            "SELECT name, count(event) FROM orders LEFT JOIN published ON event = name GROUP BY 1"):
         assert events == 1, f"the books are wrong for {order}"
 
 

@@ -16,7 +16,7 @@ from greenlet import getcurrent
 
 from .reports import reporter
 from .scheduler import scheduler
-from .sockets import FIRST_DESCRIPTOR, connections, os_error
+from .sockets import FIRST_DESCRIPTOR, Socket, connections, os_error
 
 #: The kernel would answer that there is no such descriptor, and the program would take the blame.
 _REFUSED = [(fcntl, "ioctl"), (signal, "set_wakeup_fd"),
@@ -116,8 +116,8 @@ class _Selector(selectors.PollSelector):
 
 
 def _is_simulated(descriptor: Any) -> bool:
-    return isinstance(descriptor, int) and descriptor >= FIRST_DESCRIPTOR or hasattr(
-        descriptor, "_decref_socketios")
+    return (isinstance(descriptor, int) and descriptor >= FIRST_DESCRIPTOR
+            or isinstance(descriptor, Socket))
 
 
 def _refusing(name: str, original: Callable[..., Any]) -> Callable[..., Any]:

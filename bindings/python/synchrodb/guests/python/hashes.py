@@ -38,6 +38,12 @@ def _number(instance: Any) -> int:
     return _known[address][0]
 
 
+def number_from(first: int) -> None:
+    """The next object gets this number."""
+    global _numbers
+    _numbers = itertools.count(first)
+
+
 def numbered_hash(instance: Any) -> int:
     """A `__hash__` that is the same in each run."""
     return _number(instance) or _by_address(instance)

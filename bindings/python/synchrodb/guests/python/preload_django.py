@@ -6,6 +6,8 @@ import contextlib
 import importlib
 import random
 
+import asgiref.local
+
 _MODULES = ("django.test", "django.test.runner", "django.urls", "django.utils.log",
             "django.core.management.commands.migrate", "django.core.management.commands.check",
             "django.core.management.commands.createcachetable", "django.core.serializers.json",
@@ -16,9 +18,8 @@ _MODULES = ("django.test", "django.test.runner", "django.urls", "django.utils.lo
 
 # Older versions of asgiref draw a name for a private attribute of each `Local`. Processes may share
 # these names, but the zygote would refuse Django for drawing from the program's generator.
-_local = vars(importlib.import_module("asgiref.local"))
-if _local.get("random") is random:
-    _local["random"] = random.Random(0)
+if vars(asgiref.local).get("random") is random:
+    vars(asgiref.local)["random"] = random.Random(0)
 
 for _name in _MODULES:
     with contextlib.suppress(Exception):  # the test meets the error itself, if it matters

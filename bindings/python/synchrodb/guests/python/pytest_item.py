@@ -12,7 +12,6 @@ import gc
 import importlib.metadata
 import inspect
 import io
-import itertools
 import os
 import sys
 import tempfile
@@ -89,7 +88,7 @@ def _quick_start() -> Iterator[None]:
 def _renumber(stage: int) -> None:
     """Gives the hashes and ids of objects a fixed start in each stage of a session. pytest uses up
     more or fewer of them with its command line, which is another when a failure is repeated."""
-    vars(hashes).update(_numbers=itertools.count(stage << 32))
+    hashes.number_from(stage << 32)
 
 
 @dataclass(frozen=True)
