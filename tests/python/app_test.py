@@ -15,9 +15,10 @@ from classic_bugs import BUGS, PROGRAMS, lost_job
 from pages import Page
 from synchrodb import nemesis
 from synchrodb.__main__ import main
-from synchrodb.apps.transcript import ConnectionLog, history_events
+from synchrodb.apps.transcript import history_events
 from synchrodb.guests import traced
 from synchrodb.report import report
+from synchrodb.traffic.resp import ConnectionLog
 
 pytestmark = pytest.mark.filterwarnings("error::synchrodb.NotRepeatable")
 

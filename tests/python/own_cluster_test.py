@@ -245,7 +245,7 @@ def test_a_flood_of_output_is_bounded(tmp_path):
     flood = f"#!/bin/sh\nhead -c {5 * MAX_LOG_BYTES} /dev/zero | tr '\\0' x; echo end; exit 1"
     cluster = Program(1, script(tmp_path, flood), tmp_path / "run")
     error = failure(cluster)
-    assert error.endswith("xxend\n") and len(error) + len(cluster.tails()) < 5000
+    assert error.endswith("xxend") and len(error) + len(cluster.tails()) < 5000
     assert MAX_LOG_BYTES <= len(cluster.nodes[1].log()) < 2.1 * MAX_LOG_BYTES
 
 

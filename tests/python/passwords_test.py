@@ -12,10 +12,10 @@ import synchrodb as sdb
 from app_deployed_test import write  # noqa: F401 (a fixture)
 from support.resp import encode
 from synchrodb.__main__ import main
-from synchrodb.apps.transcript import ConnectionLog
 from synchrodb.backends.needs import need, with_arguments
 from synchrodb.display.passwords import Passwords, without_passwords
 from synchrodb.report.server import StoreServer
+from synchrodb.traffic.resp import ConnectionLog
 
 # flake8: noqa: F811
 SECRET = "t0p s3cret/" + "x" * 70  # longer than an event shows, and changed by quoting

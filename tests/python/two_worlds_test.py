@@ -223,6 +223,8 @@ def test_every_fault_that_there_is_on_real_servers(tmp_path):
             continue  # they break promises
         if name == "slot-move":
             continue  # this is about a cluster of one group
+        if name == "operator-action":
+            continue  # it needs a cluster that has actions
         if name in nemesis.MOMENTARY:
             stacked = stacked + nemesis.fault(name, every=4 + number % 3)
         else:

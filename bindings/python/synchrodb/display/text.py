@@ -52,7 +52,8 @@ def whole_log(text: str, most: int = 200) -> str:
       … 2 lines
       d
     """
-    lines = [line[:1_000] for line in text.splitlines()]
+    lines = [line if len(line) <= 1_000 else f"{line[:500]}…{line[-500:]}"
+             for line in text.splitlines()]
     if len(lines) > most:
         lines[most // 2:-(most // 2)] = [f"… {len(lines) - most:,} lines"]
     return "\n".join(f"  {line}" for line in lines)
