@@ -148,7 +148,8 @@ def test_hypothesis_takes_the_same_words_and_stays_within_the_budget(action):
 
 
 def test_an_application_takes_the_same_words():
-    assert nemesis.app_swarm("crash,partition").names == ("crash", "partition-isolate-leader")
+    assert nemesis.app_swarm("crash,partition").names == (
+        "crash", "partition-isolate-leader", "partition-isolate-one")
     assert nemesis.app_swarm("all") == nemesis.app_swarm("cluster", "connection", "app")
     assert nemesis.app_swarm("none") == nemesis.nothing()
     with pytest.raises(sdb.InvalidInput, match="'disk' is none of"):

@@ -208,7 +208,7 @@ def app_swarm(*kinds: str) -> Nemesis:
 
 def _strikes_named(word: str) -> set[str]:
     """A group goes before the family of its name, which has fewer of these faults."""
-    named = ({name for name, (group, _) in STRIKES.items() if group == word}
+    named = ({name for name, (group, _) in STRIKES.items() if word in (group, "all")}
              or faults_named([word]) & {*_NAMES})
     if not named:
         known = [*dict.fromkeys(group for group, _ in STRIKES.values()), *_NAMES]

@@ -96,7 +96,7 @@ class JsonLinesClient(KeyValueClient):
     certainly had no effect; or `"info"` if nobody knows. The last two may have an `error`.
 
     >>> class Echo(JsonLinesClient):
-    ...     command = ["sh", "-c", 'read line; echo \'{"type": "ok", "value": "7"}\'']
+    ...     command = ["sed", "-u", 's/.*/{"type": "ok", "value": "7"}/']
     ...     operations = ["read"]
     >>> Echo("127.0.0.1:1", timeout=30).read("k", "linearizable")
     '7'
