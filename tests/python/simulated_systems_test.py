@@ -319,6 +319,11 @@ def test_a_replay_names_the_installed_file_that_has_changed(tmp_path):
 # ---- The cluster object is a value.
 
 
+def leftovers(folder):
+    """All runs share one empty folder, as a mount point."""
+    return [each for each in folder.rglob("*") if each.name != f"synchrodb-runs-{os.getuid()}"]
+
+
 @simulates
 def test_runs_share_no_state_and_take_no_folder_or_port(tmp_path, monkeypatch):
     class Counting(Redis):
@@ -341,20 +346,24 @@ def test_runs_share_no_state_and_take_no_folder_or_port(tmp_path, monkeypatch):
     assert "[1, 1] 127.1.0.1:7001 /simulated/node-1/data" in one.logs["node-1"]
     assert repr(pickle.loads(pickle.dumps(SHORT.replace(system=sdb.LocalCluster(3))))).endswith(
         "system=synchrodb.LocalCluster(3))")
-    assert list(tmp_path.iterdir()) == []
+    assert leftovers(tmp_path) == []
 
 
 @simulates
 def test_a_worker_that_is_killed_blames_nobody_and_leaves_no_folder(tmp_path, monkeypatch):
+    tester = os.getpid()
+
     class Fatal(sdb.Redis):
-        def form(self):
-            os.kill(os.getpid(), signal.SIGKILL)
+        def command(self, node):
+            if os.getpid() != tester:
+                os.kill(os.getpid(), signal.SIGKILL)
+            return super().command(node)
 
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     done = sdb.campaign(SHORT, [0], system=Fatal())
     assert done.verdict == "unknown" and done[0].detail.startswith("the tester failed")
-    assert list(tmp_path.iterdir()) == []
+    assert leftovers(tmp_path) == []
 
 
 @simulates

@@ -168,7 +168,7 @@ def test_other_bytes_of_the_same_length_are_noticed(drift):
 
 
 def test_a_difference_that_never_comes_again_is_named_too(drift):
-    link = drift(itertools.chain(["/"], itertools.repeat("/nowhere")))
+    link = drift(itertools.chain(["/"] * 2, itertools.repeat("/nowhere")))  # a probe comes first
     system = Redis(f"if test -e {link}; then test -e /etc; else : </dev/null; fi; sleep 999")
     first = SHORT.simulate(1, system=system)
     assert first.ok

@@ -18,6 +18,7 @@ Plan without_nodes() {
   Plan plan;
   plan.system = "programs";
   plan.nodes = 0;
+  plan.workload.mix = {{"read", 1}};
   plan.machines = {{"shop", "process"},
                    {"web", "service", {8000}, true, "it listens"},
                    {"db", "machine", {5432}, false, "", "0123abcd"},

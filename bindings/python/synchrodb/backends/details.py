@@ -44,8 +44,6 @@ class Details:
     peer_messages: int = 0
     #: What all keys begin with, on real servers that had data already.
     key_prefix: str = ""
-    #: On a cluster: by the process and the time of an operation's end, the node that it asked last.
-    asked_nodes: Mapping[tuple[int, int], int] | None = None
     #: A protocol's events before the final phase, whose operations a plan can list.
     listable: list[dict[str, Any]] | None = None
     #: Makes the story from `violated`, `detail` and `reproduce`; None: the simulator tells it.

@@ -345,9 +345,7 @@ class Phases:
             IDLE_CLIENTS if self._began_late and history else None]))
         prefix = "" if stage.keyspace is None else stage.keyspace.prefix
         done = Execution(self._plan, [*health.weigh(findings, self._plan)], history,
-                         checked=checked, details=Details(key_prefix=prefix, asked_nodes={
-                             (process, time + stage.origin): node
-                             for (process, time), node in self.interpreter.asked_nodes.items()}))
+                         checked=checked, details=Details(key_prefix=prefix))
         if checker is None:
             done.caveats["checker"] = "none, so only service was judged"
         answered = self.interpreter.answered

@@ -348,6 +348,9 @@ class Programs(OnSystem):
         done.recording, done.script = recording, self.workload.name
         done.logs, done.passwords = servers.logs(), machines.passwords
         events = [*servers.events, *_of_clients(machines, with_words=verdict == "violation")]
+        if verdict == "violation" and stage.phases is not None:
+            events += [MachineEvent(time + stage.origin, node, "asked", str(process))
+                       for (process, time), node in stage.phases.interpreter.asked_nodes.items()]
         done.details = replace(done.details, call_log=call_log,
                                machine_events=sorted(events, key=lambda event: event.time),
                                installed_files=servers.installed_files)
@@ -403,7 +406,7 @@ def _difference(one: Execution, other: Execution) -> str:
     """How two executions of one plan differ, in words; empty if they do not."""
     assert one.recording is not None and other.recording is not None
     for first, second in zip(*([event for event in each.details.machine_events
-                                if event.kind != "said"] for each in (one, other))):
+                                if event.kind not in ("said", "asked")] for each in (one, other))):
         if first != second:
             return (f"they part at {first.time / 1e9:.6f} s, where n{first.node} has "
                     f"{first.text[:200]!r}, and then {second.text[:200]!r}")

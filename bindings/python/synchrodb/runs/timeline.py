@@ -46,7 +46,7 @@ class Row(NamedTuple):
 
 def rows_of(run: RunRecord) -> list[Row]:
     """Everything that a run has recorded, by time."""
-    rows = [Row(*event) for event in run.machine_events]
+    rows = [Row(*event) for event in run.machine_events if event.kind != "asked"]
     if run.violated == "node-exit":  # the run has ended with it
         last = max(at for at, row in enumerate(rows) if row.kind == "exited")
         rows[last] = rows[last]._replace(accused=True)
@@ -59,7 +59,8 @@ def _operations(run: RunRecord) -> Iterator[Row]:
     table = run.history.operations
     columns = (table[name].tolist() for name in ("invoke_time", "complete_time", "process", "type",
                                                  "f", "key", "value", "result"))
-    asked_nodes = run.details.asked_nodes or {}
+    asked_nodes = {(int(event.text), event.time): event.node for event in run.machine_events
+                   if event.kind == "asked"}
     for position, (begin, end, process, kind, *asked, result) in enumerate(zip(*columns)):
         question = " ".join(_brief(part) for part in asked if part is not None)
         answer = "" if result is None or result == asked[-1] else f" {_brief(result)}"

@@ -18,8 +18,9 @@ class MachineEvent(NamedTuple):
 
     `time`: nanoseconds of the run. `node`: an id; 0: several or none. `kind`: `"output"` (a line of
     the log), `"fault"`, `"leader"`, `"phase"`, `"said"` (between a client and the node),
-    `"power-lost"` (what that took), or what became of the node's programs: `"started"`,
-    `"stopping"`, `"stopped"`, `"exited"`, `"exited-on-disk-fault"`, `"refused"` or `"gave-up"`.
+    `"asked"` (by the process of an operation that ends now), `"power-lost"` (what that took), or
+    what became of the node's programs: `"started"`, `"stopping"`, `"stopped"`, `"exited"`,
+    `"exited-on-disk-fault"`, `"refused"` or `"gave-up"`.
     """
 
     time: int

@@ -246,7 +246,8 @@ void Disk::report_files() {
     const std::string path = entry.path().lexically_relative(sim::kDiskPath);
     const std::string contents =
         S_ISLNK(file.st_mode) ? fs::read_symlink(entry.path()).string() : read_file(entry.path());
-    outbox_.push_back({Frame::Kind::kFile, 0, file.st_mode, path + '\0' + contents});
+    outbox_.push_back(
+        {Frame::Kind::kFile, 0, file.st_mode, std::string(path).append(1, '\0').append(contents)});
   }
 }
 

@@ -5,7 +5,6 @@ import time
 import flask
 import requests
 import synchrodb as sdb
-from urllib3.util import Retry
 
 CHARGES = "http://payments:8000/charges"
 
@@ -22,13 +21,17 @@ def payments():
     service.run("0.0.0.0", 8000)
 
 
+def pay(order):
+    while True:
+        try:
+            return requests.post(CHARGES, json={"order": order}, timeout=2).raise_for_status()
+        except requests.RequestException:
+            time.sleep(0.2)
+
+
 def shop():
-    session = requests.Session()
-    session.mount("http://", requests.adapters.HTTPAdapter(
-        max_retries=Retry(total=None, connect=99, read=99, allowed_methods=None)))
     for number in range(1, 21):
-        order = f"order-{number}"
-        session.post(CHARGES, json={"order": order}, timeout=2).raise_for_status()
+        pay(f"order-{number}")
         time.sleep(0.1)
 
 
