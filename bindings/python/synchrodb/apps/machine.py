@@ -53,25 +53,26 @@ class Machine:
         vars(self).update(program=_as_entry("program", program), name=name, data=os.fspath(data),
                           prepare=None if prepare is None else _as_entry("prepare", prepare))
 
-    def data_folder(self, name: str, index: int,
-                    cpu_limit: float) -> tuple[DataFolder | None, str]:
-        """Its disk as the plan's machine of this name and position, and the digest of what
-        `prepare` has left there."""
-        if not self.data:
-            return None, ""
-        empty, command = DataFolder(os.path.abspath(self.data), _EMPTY), self.prepare
-        if command is None:
-            return empty, ""
-        inputs = packed(command), empty.path, os.getcwd(), environment_passed_on()
-        made = prepared(name, machine_number(index), inputs,
-                        lambda: launch_of(command, cpu_limit, {}, data=empty))
-        return empty._replace(files=made.files), made.digest
-
     def __repr__(self) -> str:
         given = {"name": self.name and repr(self.name), "data": self.data and repr(self.data),
                  "prepare": self.prepare and name_of(self.prepare)}
         more = "".join(f", {name}={value}" for name, value in given.items() if value)
         return f"Machine({name_of(self.program)}{more})"
+
+
+def data_folder(machine: Machine, name: str, index: int,
+                cpu_limit: float) -> tuple[DataFolder | None, str]:
+    """Its disk as the plan's machine of this name and position, and the digest of what `prepare`
+    has left there."""
+    if not machine.data:
+        return None, ""
+    empty, command = DataFolder(os.path.abspath(machine.data), _EMPTY), machine.prepare
+    if command is None:
+        return empty, ""
+    inputs = packed(command), empty.path, os.getcwd(), environment_passed_on()
+    made = prepared(name, machine_number(index), inputs,
+                    lambda: launch_of(command, cpu_limit, {}, data=empty))
+    return empty._replace(files=made.files), made.digest
 
 
 def _can_be_mounted(folder: Path) -> bool:

@@ -19,6 +19,7 @@ from ..traffic.event import Event
 from ..verdict import Finding, excused, remark, unknown
 from .app import App
 from .driver import Driver
+from .machine import data_folder
 from .servers import ServerRecord, Servers
 from .transcript import mask_passwords
 
@@ -84,8 +85,8 @@ class Play:
         folders = {}
         for index, member in enumerate(self._app.members):
             if member.machine is not None:
-                folders[index], digest = member.machine.data_folder(member.name, index,
-                                                                    self._app.cpu_limit)
+                folders[index], digest = data_folder(member.machine, member.name, index,
+                                                     self._app.cpu_limit)
                 self.plan = amended(self.plan, [index], prepared=digest)
         return folders
 

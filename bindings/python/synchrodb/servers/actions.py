@@ -51,7 +51,20 @@ class Operated(NodeGroup):
         return tuple(name for name in dir(cls) if hasattr(getattr(cls, name, None), _MARK))
 
     def add_node(self) -> Any:
-        """Makes a further node one of `nodes`, and returns it. It runs after `restart(node.id)`."""
+        """Makes a further node one of `nodes`, and returns it. It runs after `restart(node.id)`.
+
+        >>> from synchrodb import Redis
+        >>> class Moving(Redis):
+        ...     @action
+        ...     def move(self, node):
+        ...         self.restart(self.add_node().id)
+        ...         self.replace_disk(node.id)
+        ...         self.remove_node(node.id)
+        >>> with Moving() as cluster:
+        ...     cluster.move(cluster.nodes[1])
+        ...     list(cluster.nodes), list(cluster.gone)
+        ([2], [1])
+        """
         if not self.spares:
             raise ClusterError(f"no node is left to add: a cluster with actions has {SPARES}")
         node = self.spares.pop(min(self.spares))

@@ -184,7 +184,16 @@ class Cluster(Operated):
 
     def prepare(self, node: Any) -> Sequence[Any] | None:
         """A command that makes a node's first files in `node.folder` and ends, such as `initdb`.
-        It reaches no other node. The simulator runs it once, and keeps its files for all seeds."""
+        It reaches no other node. The simulator runs it once, and keeps its files for all seeds.
+
+        >>> class Seeded(Cluster):
+        ...     def prepare(self, node):
+        ...         return ["touch", f"data/seed-{node.id}"]
+        >>> cluster = Seeded(2)
+        >>> cluster.preparing_commands(cluster.nodes[2])
+        [['touch', 'data/seed-2']]
+        >>> cluster.close()
+        """
         return None
 
     def environment(self, node: Any) -> Mapping[str, str]:
