@@ -86,7 +86,7 @@ def test_the_default_faults_find_the_bug_and_it_is_explained(name, load):
     runs = map(load(name, {}).simulate, range(100))
     failure = next(run for run in runs if not run.ok)
     assert failure.violated and failure.cause.startswith(BUGS[name].cause), failure.detail
-    story = failure.shrink(max_runs=10).explain().text
+    story = failure.explain().text
     assert all(words in story for words in BUGS[name].told), story
 
 
