@@ -180,6 +180,8 @@ class Pymongo(Library):
 
 
 class MongoDB(System):
+    """Debian has no mongod. Put conda-forge's `mongodb=4.2` on the PATH, or its test is skipped."""
+
     program, client_type = "mongod", Pymongo
 
     def command(self, node):

@@ -262,6 +262,7 @@ class Programs(OnSystem):
 
     def layout(self, test: TestSpec, may_run: bool) -> Layout:
         kinds = type(self.system), self.system.client_type
+        # The package's own clients run on greenlets, so a probe would only cost a boot.
         is_ours = all(each.__module__.startswith("synchrodb.") for each in kinds if each)
         if is_ours or not may_run or traced.unavailable():
             return Layout(self._machines(), actions=self.action_names)
