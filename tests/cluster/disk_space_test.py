@@ -1,6 +1,7 @@
 """Real disks that run out of space: nodes say so, give up what does not fit, and go on."""
 
 import contextlib
+import errno
 import json
 import shutil
 import subprocess
@@ -34,9 +35,13 @@ def on_own_disks(cluster: LocalCluster) -> Iterator[LocalCluster]:
 
 
 def leave_free(node: Node, size: int) -> None:
-    """Another program takes the rest."""
-    give_back(node)
-    (node.data / "filler").write_bytes(bytes(shutil.disk_usage(node.data).free - size))
+    """Another program takes the rest. The node may write meanwhile, so it takes it in pieces."""
+    with open(node.data / "filler", "ab", buffering=0) as filler:
+        while (spare := shutil.disk_usage(node.data).free - size) > 0:
+            try:
+                filler.write(bytes(min(spare, MIB)))
+            except OSError as error:
+                assert error.errno == errno.ENOSPC
 
 
 def give_back(node: Node) -> None:
@@ -137,9 +142,13 @@ def test_copies_that_fit_no_disk_wait_for_room(cluster_of: ClusterOf) -> None:
         first = cluster.nodes[1]
         cluster.wait_for_slots()
         fill(first, 180)
-        for node in cluster.nodes.values():
-            leave_free(node, 6 * MIB)
-        cluster.wait(lambda: "nodes 1, 2, 3" in problem(first, "full-disks"), "all have noticed")
+
+        def all_have_noticed() -> bool:
+            for node in cluster.nodes.values():
+                leave_free(node, 6 * MIB)  # again, since a snapshot may have made room
+            return "nodes 1, 2, 3" in problem(first, "full-disks")
+
+        cluster.wait(all_have_noticed, "all have noticed")
         refused = first.cli("cluster", "drain", 3, check=False)
         assert refused.returncode != 0 and "disk space" in refused.stderr
 
