@@ -67,12 +67,19 @@ std::uint64_t ApplicationHost::add(std::shared_ptr<Socket> socket) {
   return connection;
 }
 
-void ApplicationHost::listen(std::uint32_t client, std::uint16_t port) {
-  context().sockets.listen(endpoint_of(client), port,
-                           [this, client, port](std::shared_ptr<Socket> socket) {
-                             accepted_.push_back({add(std::move(socket)), client, port});
-                             wake_();
-                           });
+void ApplicationHost::listen(std::uint32_t client, std::uint16_t port, std::uint64_t backlog) {
+  const auto accept = [this, client, port](std::shared_ptr<Socket> socket) {
+    accepted_.push_back({add(std::move(socket)), client, port});
+    wake_();
+  };
+  context().sockets.listen(endpoint_of(client), port, accept, backlog);
+}
+
+void ApplicationHost::accept_datagrams(std::uint32_t client) {
+  context().sockets.take_datagrams(endpoint_of(client), [this, client](Datagram datagram) {
+    datagrams_.emplace_back(client, std::move(datagram));
+    wake_();
+  });
 }
 
 void ApplicationHost::unlisten(std::uint32_t client, std::uint16_t port) {
@@ -116,6 +123,10 @@ std::vector<ApplicationHost::SocketChange> ApplicationHost::take_socket_changes(
     changes.push_back({connection, socket.state(), socket.read_all()});
   }
   return changes;
+}
+
+std::vector<std::pair<std::uint32_t, Datagram>> ApplicationHost::take_datagrams() {
+  return std::exchange(datagrams_, {});
 }
 
 std::vector<Nemesis::Change> ApplicationHost::take_fault_changes() {

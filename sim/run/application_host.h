@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sim/run/cluster_system.h"
@@ -39,16 +40,21 @@ class ApplicationHost {
   // ---- Connections. Dialling returns the connection's number at once.
   std::uint64_t dial(std::uint32_t client, NodeId server, std::uint16_t port);
   NodeId endpoint_of(std::uint32_t client) const;
-  void listen(std::uint32_t client, std::uint16_t port);
+  // `backlog`: as for Sockets::listen().
+  void listen(std::uint32_t client, std::uint16_t port, std::uint64_t backlog);
   void unlisten(std::uint32_t client, std::uint16_t port);
   Socket& socket_of(std::uint64_t connection);
   void close(std::uint64_t connection);
+  // What is sent to the client is kept for take_datagrams(), until it loses its power.
+  void accept_datagrams(std::uint32_t client);
   // Without power its connections are silent, and nothing reaches it.
   void set_power(std::uint32_t client, bool is_on);
 
   // ---- What has happened since the last call.
   std::vector<Accepted> take_accepted();
   std::vector<SocketChange> take_socket_changes();
+  // Each with the client that it was sent to.
+  std::vector<std::pair<std::uint32_t, Datagram>> take_datagrams();
   std::vector<Nemesis::Change> take_fault_changes();
 
   // ---- Faults.
@@ -94,6 +100,7 @@ class ApplicationHost {
   std::map<std::uint64_t, std::shared_ptr<Socket>> open_;
   std::set<std::uint64_t> changed_;
   std::vector<Accepted> accepted_;
+  std::vector<std::pair<std::uint32_t, Datagram>> datagrams_;
   std::vector<Nemesis::Change> faults_;
   std::vector<std::shared_ptr<void>> kept_;
   std::uint64_t last_connection_ = 0;

@@ -54,6 +54,10 @@ def fill(node: Node, count: int) -> None:
         assert link.call("SET", f"key{number}", VALUE) == "OK"
 
 
+def log_bytes(node: Node) -> int:
+    return int(node.call("INFO", "replication").partition(b"repl_backlog_size:")[2].split()[0])
+
+
 def health(node: Node) -> Any:
     return json.loads(node.cli("cluster", "health", "--json", check=False).stdout)
 
@@ -127,6 +131,8 @@ def test_a_snapshot_that_does_not_fit_waits_for_room(cluster_of: ClusterOf) -> N
         fill(leader, 120)
         for node in cluster.running():
             node.cli("cluster", "snapshot")
+        # A leader keeps its log for a while for a follower that it has just heard from.
+        cluster.wait(lambda: log_bytes(leader) < MIB, "only the snapshot is left")
         leave_free(behind, 4 * MIB)
         cluster.launch(behind.id)
         cluster.wait(lambda: "group 1 does not fit" in problem(leader, "full-disks"),

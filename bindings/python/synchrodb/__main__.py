@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from . import _core
-from .cli import app_command, demo_command, maelstrom_command
+from .cli import app_command, demo_command, doctor_command, maelstrom_command
 from .cli.arguments import add_faults, add_seeds, natural
 from .cli.programs import PROGRAMS, become
 from .installation import own_command
@@ -36,6 +36,7 @@ _COMMANDS = {
     "replay": "run a stored run again",
     "report": "write a run, a campaign or all stored results as HTML",
     "serve": "browse the stored results",
+    "doctor": "see whether programs can be simulated on this computer",
     **PROGRAMS}
 _RUN = """\
 Runs a file that defines `test`, a synchrodb.Test: once, or for many seeds, simulated or on real
@@ -55,7 +56,7 @@ def _parser() -> argparse.ArgumentParser:
     commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND",
                                      prog="synchrodb")
     for name, module in (("demo", demo_command), ("app", app_command),
-                         ("maelstrom", maelstrom_command)):
+                         ("maelstrom", maelstrom_command), ("doctor", doctor_command)):
         module.add_arguments(commands.add_parser(name, description=module.DESCRIPTION))
     _add_run_arguments(commands.add_parser("run", description=_RUN))
     replay = commands.add_parser("replay", description=_REPLAY)
@@ -319,7 +320,7 @@ def _dispatch(words: list[str]) -> int:
         print(_help(), end="", file=sys.stderr)
         return _USAGE
     parser = _parser()
-    has_program = words[0] in ("app", "maelstrom")
+    has_program = words[0] in ("app", "maelstrom", "doctor")
     end = words.index("--") if has_program and "--" in words else len(words)
     asked, rest = parser.parse_known_args(words[:end])
     if asked.command == "maelstrom" and not any(word.startswith("-") for word in rest):
@@ -328,6 +329,8 @@ def _dispatch(words: list[str]) -> int:
         parser.error(f"unrecognized arguments: {' '.join(rest or words[:1])}")
     if asked.command == "demo":
         return demo_command.run(asked, main, _say)
+    if asked.command == "doctor":
+        return doctor_command.run(asked, words[end + 1:], _say)
     if asked.command == "app":
         return _CODES[app_command.run(asked, words[end + 1:], _say)]
     if asked.command == "maelstrom":

@@ -25,6 +25,9 @@ constexpr std::array kOptions{
     OptionSpec{"strike-first-boot", "", 0, 0, 1,
                "what unmodified programs have written before the faults begin is not synced for "
                "them, so a loss of power may take it"},
+    OptionSpec{"ext4-defaults", "", 0, 0, 1,
+               "a loss of power spares what ext4 with its default options keeps of the files of "
+               "unmodified programs, although it does not promise that"},
     OptionSpec{"rate-after-faults-percent", "percent", 100, 1, 100,
                "from two seconds after the last fault on, clients ask at this share of their rate"},
     OptionSpec{"end-after-ms", "ms", 0, 0, 600'000'000,

@@ -153,6 +153,7 @@ void SimClock::rebase() {
   base_ = kernel_.now();
   mono_base_ = mono;
   error_base_ = error;
+  if (on_change) on_change();
 }
 
 void SimClock::begin(FaultKind kind, Honesty honesty) {

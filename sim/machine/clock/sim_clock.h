@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "base/env/clock.h"
 #include "sim/core/kernel/kernel.h"
@@ -71,6 +72,9 @@ class SimClock final : public Clock, public LocalTime {
   void set_synchronised(bool synchronised) { synchronised_ = synchronised; }
   // Ends all clock faults: true rate, wall error 0, honest, no strobe.
   void heal();
+
+  // Called just before the wall clock may be set; must not read the clock.
+  std::function<void()> on_change;
 
  private:
   void rebase();

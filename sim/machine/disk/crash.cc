@@ -1,9 +1,11 @@
 // What of the unsynced writes and names survives: crashes and failed syncs.
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <map>
 #include <numeric>
 #include <set>
+#include <tuple>
 
 #include "base/assert.h"
 #include "sim/machine/disk/sim_disk.h"
@@ -12,12 +14,13 @@ namespace synchrodb::sim {
 
 // ---- Syncs.
 
-void SimDisk::make_durable(const Inode& inode, std::uint64_t before) {
+void SimDisk::make_durable(const Inode& inode, std::uint64_t before, Sectors sectors) {
   for (Wound& wound : wounds_) {
     if (wound.inode.get() == &inode && wound.write < before) wound.durable = true;
   }
   const auto covered = [&](const Undo& undo) {
-    return undo.inode.get() == &inode && undo.write < before && undo.doom == Doom::kNone;
+    return undo.inode.get() == &inode && undo.write < before && undo.doom == Doom::kNone &&
+           sectors.has(undo);
   };
   if (std::all_of(undo_.begin(), undo_.end(), covered)) {
     undo_.clear();
@@ -34,27 +37,30 @@ void SimDisk::make_durable(const Inode& inode, std::uint64_t before) {
   });
 }
 
-void SimDisk::doom(const Inode& inode, std::uint64_t before, Doom how) {
+void SimDisk::doom(const Inode& inode, std::uint64_t before, Sectors sectors, Doom how) {
   for (Undo& undo : undo_) {
-    if (undo.inode.get() == &inode && undo.write < before && undo.doom == Doom::kNone) {
+    if (undo.inode.get() == &inode && undo.write < before && undo.doom == Doom::kNone &&
+        sectors.has(undo)) {
       undo.doom = how;
     }
   }
 }
 
-void SimDisk::revert_now(const Inode& inode, std::uint64_t before) {
+void SimDisk::revert_now(const Inode& inode, std::uint64_t before, Sectors sectors) {
   // Sectors written since the sync began keep their content, which is dirty still.
   std::set<std::uint64_t> newer;
   for (const Undo& undo : undo_) {
     if (undo.inode.get() == &inode && undo.write >= before) newer.insert(undo.sector);
   }
+  const auto covered = [&](const Undo& undo) {
+    return undo.inode.get() == &inode && undo.write < before && !undo.size_only &&
+           sectors.has(undo);
+  };
   for (auto undo = undo_.rbegin(); undo != undo_.rend(); ++undo) {
-    if (undo->inode.get() != &inode || undo->write >= before || undo->size_only) continue;
-    if (newer.count(undo->sector) == 0) undo->inode->set_sector(undo->sector, undo->old_bytes);
+    if (covered(*undo) && newer.count(undo->sector) == 0)
+      undo->inode->set_sector(undo->sector, undo->old_bytes);
   }
-  std::erase_if(undo_, [&](const Undo& undo) {
-    return undo.inode.get() == &inode && undo.write < before && !undo.size_only;
-  });
+  std::erase_if(undo_, covered);
 }
 
 // ---- Crashes.
@@ -139,7 +145,7 @@ std::vector<bool> SimDisk::survivors(CrashMode mode, std::uint32_t tear) {
     case CrashMode::kLoseAll:
       return std::vector<bool>(undo_.size(), false);
     case CrashMode::kKeepPrefix:
-      return surviving_prefix(tear);
+      return writes_back_files_apart ? surviving_prefix_of_each_file(tear) : surviving_prefix(tear);
     case CrashMode::kKeepSubset:
       break;
   }
@@ -155,6 +161,23 @@ std::vector<bool> SimDisk::surviving_prefix(std::uint32_t tear) {
   };
   while (kept > 0 && kept < undo_.size() && same_block(undo_[kept - 1], undo_[kept])) --kept;
   for (std::size_t i = 0; i < kept; ++i) survives[i] = undo_[i].doom == Doom::kNone;
+  return survives;
+}
+
+// Nothing, all, and some of a file's writes are equally likely.
+std::vector<bool> SimDisk::surviving_prefix_of_each_file(std::uint32_t tear) {
+  std::map<std::uint64_t, std::vector<std::size_t>> files;  // the positions in undo_, by inode
+  for (std::size_t i = 0; i < undo_.size(); ++i) files[undo_[i].inode->number()].push_back(i);
+  const auto unit_of = [&](std::size_t i) {
+    return std::tuple(undo_[i].write, undo_[i].size_only, undo_[i].sector * kSectorBytes / tear);
+  };
+  std::vector<bool> survives(undo_.size(), false);
+  for (const auto& [number, own] : files) {
+    const std::array<std::size_t, 3> choices{0, own.size(), crashes_.uniform(own.size() + 1)};
+    std::size_t kept = choices.at(crashes_.uniform(choices.size()));
+    while (kept > 0 && kept < own.size() && unit_of(own[kept - 1]) == unit_of(own[kept])) --kept;
+    for (std::size_t i = 0; i < kept; ++i) survives[own[i]] = undo_[own[i]].doom == Doom::kNone;
+  }
   return survives;
 }
 
@@ -272,6 +295,7 @@ std::size_t SimDisk::lose_names(CrashMode mode) {
             ? 0
             : static_cast<std::size_t>(crashes_.uniform(name_changes_.size() + 1));
     for (std::size_t i = 0; i < kept; ++i) name_changes_[i].apply_to(durable_names_);
+    durable_name_changes_ += kept;
     lost = name_changes_.size() - kept;
     counters_.offer(FaultKind::kLostRename);
     if (lost > 0) counters_.apply_and_strike(FaultKind::kLostRename);

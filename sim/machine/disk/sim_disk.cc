@@ -2,6 +2,7 @@
 #include "sim/machine/disk/sim_disk.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/assert.h"
 
@@ -170,11 +171,6 @@ const Inode* SimDisk::find(std::string_view name) const {
   return found == names_.end() ? nullptr : found->second.get();
 }
 
-void SimDisk::link(std::string_view existing, std::string_view name) {
-  SYNCHRODB_ASSERT(find(existing) != nullptr, "only an existing file gets another name");
-  change_name({NameChange::Kind::kCreate, std::string(name), "", names_.find(existing)->second});
-}
-
 // Blocks of zeros stay holes: a preallocated log is mostly one.
 void SimDisk::preload(std::string_view name, std::string_view contents) {
   SYNCHRODB_ASSERT(find(name) != nullptr && find(name)->size() == 0, "the file exists, empty");
@@ -212,10 +208,14 @@ Result<> SimDisk::remove(std::string_view name) {
   return {};
 }
 
+// What changes while this waits is not covered.
 Result<> SimDisk::sync_directory() {
+  return sync_names(name_changes());
+}
+
+Result<> SimDisk::sync_names(std::uint64_t last) {
   check_attached(incarnation_);
-  // What changes while this waits is not covered.
-  const std::size_t covered = name_changes_.size();
+  const std::size_t covered = last - std::min(last, durable_name_changes_);
   delay(options_.sync, sync_latency_);
   if (before_sync) before_sync();
   if (strikes(FaultKind::kSyncFailure, options_.sync_failure_ppm, fail_syncs_, sync_faults_)) {
@@ -223,7 +223,8 @@ Result<> SimDisk::sync_directory() {
     return Error{ErrorCode::kIo, "the directory could not be synced"};
   }
   feed(kSyncDirectory, covered);
-  const std::size_t count = std::min(covered, name_changes_.size());
+  const std::size_t count = last - std::min(last, durable_name_changes_);
+  durable_name_changes_ += count;
   for (std::size_t i = 0; i < count; ++i) name_changes_[i].apply_to(durable_names_);
   name_changes_.erase(name_changes_.begin(),
                       name_changes_.begin() + static_cast<std::ptrdiff_t>(count));
@@ -246,6 +247,8 @@ void SimDisk::NameChange::apply_to(Names& names) const {
     }
     case Kind::kRemove:
       names.erase(name);
+      break;
+    case Kind::kNote:
       break;
   }
 }
@@ -335,7 +338,44 @@ Result<std::string> SimDisk::read(const Inode& inode, std::uint64_t offset, std:
   return bytes;
 }
 
-Result<> SimDisk::sync(const Inode& inode) {
+// A file that has been shortened is synced whole: its old sectors could not come back in part.
+Result<> SimDisk::sync_range(std::string_view name, std::uint64_t offset, std::uint64_t length) {
+  constexpr std::uint64_t kPageBytes = BlockPool::kBlockBytes;
+  constexpr std::uint64_t kSectorsPerPage = kPageBytes / kSectorBytes;
+  const auto found = names_.find(name);
+  if (found == names_.end()) return not_found(name);
+  const std::shared_ptr<Inode> inode = found->second;
+  const std::optional<std::uint64_t> grown = size_after_growing(*inode);
+  if (!grown) return sync(*inode);
+  const std::uint64_t end_page = (offset + length + kPageBytes - 1) / kPageBytes;
+  const std::uint64_t size = std::max(*grown, std::min(end_page * kPageBytes, inode->size()));
+  const std::uint64_t before = next_write_;
+  Result<> synced =
+      sync(*inode, {offset / kPageBytes * kSectorsPerPage, end_page * kSectorsPerPage});
+  for (Undo& undo : undo_) {
+    if (synced && undo.inode == inode && undo.write < before)
+      undo.old_size = std::max(undo.old_size, size);
+  }
+  return synced;
+}
+
+std::optional<std::uint64_t> SimDisk::size_after_growing(const Inode& inode) const {
+  std::uint64_t grown = 0;
+  std::uint64_t size_after = inode.size();
+  std::uint64_t next_size = size_after;
+  std::uint64_t write = 0;
+  for (const Undo& undo : std::views::reverse(undo_)) {
+    if (undo.inode.get() != &inode) continue;
+    if (std::exchange(write, undo.write) != undo.write)
+      size_after = std::exchange(next_size, undo.old_size);
+    if (!undo.size_only) continue;
+    if (size_after < undo.old_size) return std::nullopt;
+    grown = std::max(grown, size_after);
+  }
+  return grown;
+}
+
+Result<> SimDisk::sync(const Inode& inode, Sectors sectors) {
   // What is written while this waits is not covered.
   const std::uint64_t before = next_write_;
   if (on_sync_started) on_sync_started();
@@ -346,17 +386,17 @@ Result<> SimDisk::sync(const Inode& inode) {
     counters_.strike(FaultKind::kSyncFailure);
     // The dirty pages are clean now, and wrong: gone at once, or when memory is needed.
     if (sync_faults_.bernoulli(500'000)) {
-      revert_now(inode, before);
+      revert_now(inode, before, sectors);
     } else {
-      doom(inode, before, Doom::kFailedSync);
+      doom(inode, before, sectors, Doom::kFailedSync);
     }
     return Error{ErrorCode::kIo, "the file could not be synced"};
   }
   if (strikes(FaultKind::kLyingSync, options_.lying_sync_ppm, lie_syncs_, sync_faults_)) {
-    doom(inode, before, Doom::kLyingSync);
+    doom(inode, before, sectors, Doom::kLyingSync);
     return {};
   }
-  make_durable(inode, before);
+  make_durable(inode, before, sectors);
   return {};
 }
 

@@ -100,8 +100,18 @@ class SimDisk final : public Disk {
   // ---- The world's view.
   // Null: no file has this name.
   const Inode* find(std::string_view name) const;
-  // Gives an existing file another name, which is durable as a new file's is.
-  void link(std::string_view existing, std::string_view name);
+  // Changes of names form a journal, and are numbered from 1. Those that a crash loses give their
+  // numbers back.
+  std::uint64_t name_changes() const { return durable_name_changes_ + name_changes_.size(); }
+  std::uint64_t durable_name_changes() const { return durable_name_changes_; }
+  // Adds a change that only the caller knows the meaning of.
+  void note_name_change() { name_changes_.push_back({NameChange::Kind::kNote, "", "", nullptr}); }
+  // As sync_directory(), for the changes up to this number.
+  Result<> sync_names(std::uint64_t last);
+  // As File::sync(), for the pages that have these bytes, and for a size that holds them.
+  Result<> sync_range(std::string_view name, std::uint64_t offset, std::uint64_t length);
+  // With this, CrashMode::kKeepPrefix keeps a prefix of each file's writes, as a page cache does.
+  bool writes_back_files_apart = false;
   // Gives a file that is empty and synced these contents, durably and at once.
   void preload(std::string_view name, std::string_view contents);
   // The options in force; changes apply to the operations that start afterwards.
@@ -185,7 +195,7 @@ class SimDisk final : public Disk {
   struct NameChange {
     void apply_to(Names& names) const;
 
-    enum class Kind : std::uint8_t { kCreate, kRename, kRemove } kind;
+    enum class Kind : std::uint8_t { kCreate, kRename, kRemove, kNote } kind;
     std::string name;
     std::string to;                // kRename
     std::shared_ptr<Inode> inode;  // kCreate
@@ -201,6 +211,16 @@ class SimDisk final : public Disk {
     bool seen = false;
     SectorBytes correct;
   };
+
+  // The sectors of a file that a sync covers.
+  struct Sectors {
+    bool has(const Undo& undo) const {
+      return undo.size_only || (begin <= undo.sector && undo.sector < end);
+    }
+    std::uint64_t begin;
+    std::uint64_t end;
+  };
+  static constexpr Sectors kAllSectors{0, UINT64_MAX};
 
   using SectorKey = std::pair<std::uint64_t, std::uint64_t>;  // inode number, sector
 
@@ -220,15 +240,18 @@ class SimDisk final : public Disk {
   bool misdirect(const std::shared_ptr<Inode>& inode, std::uint64_t sector, std::size_t from,
                  std::string_view bytes, std::uint64_t write, std::uint64_t end);
   Result<std::string> read(const Inode& inode, std::uint64_t offset, std::size_t length);
-  Result<> sync(const Inode& inode);
+  Result<> sync(const Inode& inode, Sectors sectors = kAllSectors);
   Result<> resize(const std::shared_ptr<Inode>& inode, std::uint64_t size);
 
-  void make_durable(const Inode& inode, std::uint64_t before_write);
-  void doom(const Inode& inode, std::uint64_t before_write, Doom how);
-  void revert_now(const Inode& inode, std::uint64_t before_write);
+  // The size that the file's unsynced resizes have left, or 0; nothing: one has shortened it.
+  std::optional<std::uint64_t> size_after_growing(const Inode& inode) const;
+  void make_durable(const Inode& inode, std::uint64_t before_write, Sectors sectors);
+  void doom(const Inode& inode, std::uint64_t before_write, Sectors sectors, Doom how);
+  void revert_now(const Inode& inode, std::uint64_t before_write, Sectors sectors);
   // Which of undo_ survive a crash.
   std::vector<bool> survivors(CrashMode mode, std::uint32_t tear);
   std::vector<bool> surviving_prefix(std::uint32_t tear);
+  std::vector<bool> surviving_prefix_of_each_file(std::uint32_t tear);
   std::vector<bool> surviving_subset(std::uint32_t tear);
   CrashReport lose_writes(CrashMode mode, std::uint32_t tear);
   void settle_sizes(CrashMode mode, const std::vector<bool>& survives);
@@ -269,6 +292,7 @@ class SimDisk final : public Disk {
   std::vector<Undo> undo_;                // in the order of writing
   std::vector<Wound> wounds_;
   CrashReport last_crash_;
+  std::uint64_t durable_name_changes_ = 0;
   std::uint64_t next_write_ = 1;
   std::uint64_t next_inode_ = 1;
   std::uint64_t incarnation_ = 1;

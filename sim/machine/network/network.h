@@ -140,6 +140,8 @@ class Network {
   // `counted`: the faults that it meets count as effective.
   Duration segment_delay(NodeId from, NodeId to, std::size_t bytes, Stream& random,
                          bool counted = false);
+  // After how long each copy of a datagram arrives: there may be none, or two.
+  std::vector<Duration> datagram_delays(NodeId from, NodeId to, std::size_t bytes, Stream& random);
   // When the last segment that a fault has delayed arrives.
   TrueTime segments_delayed_until() const { return segments_delayed_until_; }
   // Counts the fault that holds a segment back, if there is one.
@@ -203,6 +205,9 @@ class Network {
   void duplicate(Link& link, const Packet& packet, Duration delay);
   void damage(Link& link, Packet& packet);
   void launch(Link& link, Packet* packet, Duration delay);
+
+  // What the link's faults, other than its losses, add to the delay of a segment or a datagram.
+  Duration added_delay(const LinkOptions& options, std::size_t bytes, Stream& random, bool counted);
 
   // Arriving.
   void arrive(Packet* packet);

@@ -1,4 +1,4 @@
-// What links do to the segments of connections.
+// What links do to the segments of connections, and to datagrams.
 #include <algorithm>
 
 #include "sim/machine/network/network.h"
@@ -17,26 +17,29 @@ void count_effective(FaultCounters& counters, FaultKind kind) {
   counters.apply_and_strike(kind);
 }
 
+bool is_slower(const LinkOptions& options, const LinkOptions& baseline) {
+  return options.delay_min != baseline.delay_min || options.delay_mean != baseline.delay_mean;
+}
+
+// A checksum turns damage into a loss.
+std::uint64_t loss_of(const LinkOptions& options) {
+  return std::max({options.loss_ppm, options.one_way_loss_ppm, options.flip_ppm});
+}
+
 FaultKind kind_of_loss(const LinkOptions& options) {
   return options.one_way_loss_ppm > options.loss_ppm ? FaultKind::kOneWayLoss : FaultKind::kLoss;
 }
 
 }  // namespace
 
-Duration Network::segment_delay(NodeId from, NodeId to, std::size_t bytes, Stream& random,
-                                bool counted) {
-  const Link& link = link_between(endpoint_of(from), endpoint_of(to));
-  const LinkOptions& options = link.options;
-  Duration delay = options.delay_min + random.exponential(options.delay_mean);
-  if (link.plain) return delay;
-  const bool slower =
-      options.delay_min != baseline().delay_min || options.delay_mean != baseline().delay_mean;
-  const Duration plain = slower ? Duration{} : delay;
+Duration Network::added_delay(const LinkOptions& options, std::size_t bytes, Stream& random,
+                              bool counted) {
+  Duration added;
   const auto suffer = [&](FaultKind kind, Duration longer) {
-    delay = delay + longer;
+    added = added + longer;
     if (counted) count_effective(counters_, kind);
   };
-  if (slower) suffer(FaultKind::kDelay, {});
+  if (is_slower(options, baseline())) suffer(FaultKind::kDelay, {});
   if (options.bias != Duration{}) suffer(FaultKind::kLinkBias, options.bias);
   if (random.bernoulli(options.bimodal_ppm))
     suffer(FaultKind::kBimodalDelay, random.exponential(options.bimodal_mean));
@@ -48,15 +51,46 @@ Duration Network::segment_delay(NodeId from, NodeId to, std::size_t bytes, Strea
     suffer(FaultKind::kBandwidth,
            Duration{static_cast<std::int64_t>(bytes * 1'000'000'000 / options.bytes_per_second)});
   }
+  return added;
+}
+
+Duration Network::segment_delay(NodeId from, NodeId to, std::size_t bytes, Stream& random,
+                                bool counted) {
+  const Link& link = link_between(endpoint_of(from), endpoint_of(to));
+  const LinkOptions& options = link.options;
+  Duration delay = options.delay_min + random.exponential(options.delay_mean);
+  if (link.plain) return delay;
+  const Duration plain = is_slower(options, baseline()) ? Duration{} : delay;
+  delay = delay + added_delay(options, bytes, random, counted);
   // A link that loses everything holds the segment for as long as it does: see blocks().
-  const std::uint64_t loss =
-      std::max({options.loss_ppm, options.one_way_loss_ppm, options.flip_ppm});
+  const std::uint64_t loss = loss_of(options);
   for (int i = 0; i < kMaxRetransmissions && loss < kAlwaysPpm && random.bernoulli(loss); ++i) {
-    suffer(kind_of_loss(options), kRetransmission);
+    delay = delay + kRetransmission;
+    if (counted) count_effective(counters_, kind_of_loss(options));
   }
   if (delay > plain)
     segments_delayed_until_ = std::max(segments_delayed_until_, kernel_.now() + delay);
   return delay;
+}
+
+std::vector<Duration> Network::datagram_delays(NodeId from, NodeId to, std::size_t bytes,
+                                               Stream& random) {
+  const Link& link = link_between(endpoint_of(from), endpoint_of(to));
+  const LinkOptions& options = link.options;
+  Duration delay = options.delay_min + random.exponential(options.delay_mean);
+  if (link.plain) return {delay};
+  if (blocks(from, to)) {
+    count_blocked_segment(from, to);
+    return {};
+  }
+  if (random.bernoulli(loss_of(options))) {
+    count_effective(counters_, kind_of_loss(options));
+    return {};
+  }
+  delay = delay + added_delay(options, bytes, random, true);
+  if (!random.bernoulli(options.duplicate_ppm)) return {delay};
+  count_effective(counters_, FaultKind::kDuplication);
+  return {delay, delay + random.exponential(options.duplicate_mean)};
 }
 
 void Network::count_blocked_segment(NodeId from, NodeId to) {

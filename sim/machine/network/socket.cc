@@ -10,6 +10,7 @@ Socket::Socket(std::shared_ptr<Wire> wire, std::size_t side, State state)
     : wire_(std::move(wire)), side_(side), serial_(++wire_->sockets.last_serial_), state_(state) {
   Wire::End& own = wire_->ends[side_];
   own.socket = this;
+  own.power_losses = wire_->sockets.power_losses_[own.endpoint];
   wire_->sockets.open_[own.endpoint].emplace(serial_, this);
 }
 
@@ -47,7 +48,8 @@ std::size_t Socket::room() const {
   const Socket* other = wire_->ends[1 - side_].socket;
   const std::size_t held =
       wire_->ends[side_].outgoing_bytes + (other != nullptr ? other->input_.size() : 0);
-  const std::size_t buffers = wire_->sockets.options_.buffer_bytes;
+  const std::size_t buffers =
+      std::min(wire_->sockets.options_.buffer_bytes, wire_->ends[side_].limits.send_buffer);
   return buffers - std::min(held, buffers);
 }
 
@@ -61,20 +63,25 @@ void Socket::reset() {
   changed();
 }
 
+void Socket::set_limits(const TcpLimits& limits) {
+  wire_->set_limits(side_, limits);
+}
+
+bool Socket::awaits_delivery() {
+  Wire::End& own = wire_->ends[side_];
+  own.awaits_delivery = !own.outgoing.empty();
+  return own.awaits_delivery;
+}
+
 void Socket::die(Duration silence) {
   if (broken()) return;
-  state_ = State::kReset;
+  vanish();
   wire_->send(side_, {Wire::Segment::Kind::kReset}, 0, silence);
 }
 
 void Socket::vanish() {
-  if (broken()) return;
-  state_ = State::kReset;
-  const Socket* other = wire_->ends[1 - side_].socket;
-  if (other == nullptr || other->keepalive_ == Duration{}) return;
-  wire_->sockets.kernel_.after(other->keepalive_, [wire = wire_, prober = 1 - side_] {
-    wire->send(prober, {Wire::Segment::Kind::kBytes});
-  });
+  if (!broken()) state_ = State::kReset;
+  wire_->stop_retransmitting(side_);
 }
 
 std::size_t Socket::read(char* buffer, std::size_t size) {

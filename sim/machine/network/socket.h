@@ -1,8 +1,9 @@
 // One end of a simulated TCP connection.
 //
 // What is sent arrives once and in order, or the connection is reset. Faults of the link delay it:
-// a loss costs a retransmission, and a partition holds it until it heals. A connection carries
-// bytes, or values in the place of what an RPC library would serialise.
+// a loss costs a retransmission, and a partition holds it until it heals. A connection of a program
+// also backs off and times out as on Linux (wire_timers.cc). A connection carries bytes, or values
+// in the place of what an RPC library would serialise.
 #pragma once
 
 #include <any>
@@ -24,6 +25,16 @@ namespace synchrodb::sim {
 
 class Sockets;
 
+// The options of a program's socket, with the defaults of Linux.
+struct TcpLimits {
+  Duration keepalive_idle = {};  // 0: no probes
+  Duration keepalive_interval = seconds(75);
+  std::int64_t keepalive_probes = 9;
+  Duration user_timeout = {};  // 0: none
+  std::int64_t syn_retries = 6;
+  std::size_t send_buffer = SIZE_MAX;
+};
+
 class Socket {
  public:
   // What has arrived can be read in every state.
@@ -33,6 +44,7 @@ class Socket {
     kEnded,  // the other end sends nothing more
     kReset,
     kRefused,  // nothing that was sent has reached a process
+    kTimedOut,
   };
 
   // Closes it. Unread input makes that a reset.
@@ -59,8 +71,9 @@ class Socket {
   void end();
   // Breaks the connection here at once, and at the other end once that hears of it.
   void reset();
-  // If the other machine loses power, this end probes it after so long. 0: never.
-  void set_keepalive(Duration idle) { keepalive_ = idle; }
+  void set_limits(const TcpLimits& limits);
+  // Whether something that it has sent has not arrived. If so, it changes once all has.
+  bool awaits_delivery();
 
   // ---- Receiving.
   bool has_input() const { return !input_.empty() || !values_.empty(); }
@@ -105,7 +118,6 @@ class Socket {
   std::uint64_t serial_;
   State state_;
   bool ended_ = false;  // this end sends nothing more
-  Duration keepalive_;
   std::string input_;
   std::deque<std::any> values_;
   std::vector<std::pair<Fibers*, Fiber*>> waiters_;

@@ -1,4 +1,4 @@
-// The simulated machines' ports and connections, and the faults that strike connections.
+// The simulated machines' ports, connections and datagrams, and the faults that strike connections.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "sim/machine/network/socket.h"
@@ -28,6 +29,14 @@ struct ConnectionFaults {
   Duration stall;               // ... for up to this long
 };
 
+struct Datagram {
+  NodeId from;
+  std::uint16_t from_port = 0;
+  std::uint16_t to_port = 0;
+  std::string bytes = {};
+  bool is_refusal = false;  // as ICMP says that nothing is bound to `from_port`
+};
+
 class Sockets {
  public:
   // Called on the event loop.
@@ -42,10 +51,9 @@ class Sockets {
         counters_(counters),
         options_(options) {}
 
-  // Until kill().
-  void listen(NodeId node, std::uint16_t port, Accept accept) {
-    listeners_[{node, port}] = std::move(accept);
-  }
+  // Until kill(). While `backlog` connections wait for note_accepted(), further dials are ignored.
+  void listen(NodeId node, std::uint16_t port, Accept accept, std::uint64_t backlog = UINT64_MAX);
+  void note_accepted(NodeId node, std::uint16_t port);
   void unlisten(NodeId node, std::uint16_t port) { listeners_.erase({node, port}); }
   bool has_endpoint(NodeId id) const { return network_.has_endpoint(id); }
   // Both are endpoints of the network. `is_client`: not a node, so ConnectionFaults apply.
@@ -53,11 +61,23 @@ class Sockets {
                                   bool is_client = true);
   // The endpoint's process has died with its ports and sockets. Without power its machine resets
   // nothing, so the other ends find out seconds later. Programs find out only when they send
-  // something, or a keepalive probe, after power_on().
+  // something, or a keepalive probe, after power_on(). If a machine of programs has its power, its
+  // sockets are left for their owner to close.
   void kill(NodeId endpoint, bool power_lost);
   void power_on(NodeId endpoint) { unpowered_.erase(endpoint); }
   // What SocketOptions::carries_all_traffic says holds for this endpoint and its connections.
   void add_program(NodeId endpoint) { programs_.insert(endpoint); }
+
+  // When the last retransmission is due that would now pass, after a program's connection has
+  // backed off. Without one, it is the present time.
+  TrueTime last_retransmission() const;
+
+  // Until kill(). `receive` is called on the event loop.
+  void take_datagrams(NodeId endpoint, std::function<void(Datagram)> receive) {
+    receivers_[endpoint] = std::move(receive);
+  }
+  // It may be lost, overtaken or duplicated.
+  void send_datagram(NodeId to, const Datagram& datagram);
 
   void set_faults(NodeId endpoint, const ConnectionFaults& faults) { faults_[endpoint] = faults; }
   // Resets the node's connections with clients, or with `peers` those with other nodes too. Returns
@@ -69,6 +89,14 @@ class Sockets {
  private:
   friend class Socket;
 
+  struct Listener {
+    Accept accept;
+    std::uint64_t backlog = 0;
+    std::uint64_t waiting = 0;
+  };
+
+  bool has_full_backlog(NodeId node, std::uint16_t port) const;
+  void deliver(NodeId to, const Datagram& datagram);
   bool runs_program(NodeId endpoint) const {
     return options_.carries_all_traffic || programs_.contains(endpoint);
   }
@@ -80,11 +108,14 @@ class Sockets {
   const Streams& streams_;
   FaultCounters& counters_;
   SocketOptions options_;
-  std::map<std::pair<NodeId, std::uint16_t>, Accept> listeners_;
+  std::map<std::pair<NodeId, std::uint16_t>, Listener> listeners_;
+  std::map<NodeId, std::function<void(Datagram)>> receivers_;
+  std::map<std::pair<NodeId, NodeId>, Stream> datagram_noise_;
   std::map<NodeId, std::map<std::uint64_t, Socket*>> open_;  // by endpoint and serial
   std::map<NodeId, std::uint64_t> dialled_;
   std::map<NodeId, ConnectionFaults> faults_;
   std::set<NodeId> unpowered_;
+  std::map<NodeId, std::uint64_t> power_losses_;
   std::set<NodeId> programs_;
   std::uint64_t last_serial_ = 0;
 };

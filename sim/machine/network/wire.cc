@@ -15,7 +15,7 @@ Socket::Wire::Wire(Sockets& its_sockets, NodeId from, NodeId to, std::uint16_t i
       number(++sockets.dialled_[from]),
       ends{End{from}, End{to}},
       random(sockets.streams_.stream("connection", from.value, number)),
-      counts_faults_(sockets.runs_program(from) || sockets.runs_program(to)) {}
+      has_program_(sockets.runs_program(from) || sockets.runs_program(to)) {}
 
 void Socket::Wire::send_bytes(std::size_t side, std::string_view bytes) {
   constexpr int kMaxCuts = 3;
@@ -34,7 +34,7 @@ void Socket::Wire::send(std::size_t side, Segment segment, std::size_t weight, D
   const NodeId to = ends[1 - side].endpoint;
   Network& network = sockets.network_;
   segment.due = sockets.kernel_.now() + hold +
-                network.segment_delay(end.endpoint, to, weight, random, counts_faults_);
+                network.segment_delay(end.endpoint, to, weight, random, has_program_);
   const bool has_data =
       segment.kind == Segment::Kind::kBytes || segment.kind == Segment::Kind::kValue;
   if (has_data && is_client && !suffer_faults(side, segment)) return reset_both();
@@ -74,7 +74,9 @@ void Socket::Wire::reset_both() {
 
 void Socket::Wire::schedule(std::size_t side) {
   sockets.kernel_.at(ends[side].outgoing.front().due,
-                     [self = shared_from_this(), side] { self->pass_on(side); });
+                     [self = shared_from_this(), side, discards = ends[side].discards] {
+                       if (self->ends[side].discards == discards) self->pass_on(side);
+                     });
 }
 
 // The front segment stays in the queue while it arrives, so that nothing schedules a second event.
@@ -82,18 +84,24 @@ void Socket::Wire::pass_on(std::size_t side) {
   End& end = ends[side];
   const TrueTime now = sockets.kernel_.now();
   const NodeId to = ends[1 - side].endpoint;
-  if (sockets.network_.blocks(end.endpoint, to) || sockets.unpowered_.contains(to)) {
-    if (counts_faults_) sockets.network_.count_blocked_segment(end.endpoint, to);
+  // A socket that was closed before its machine lost its power has vanished too.
+  if (end.held_since && end.power_losses != sockets.power_losses_[end.endpoint] && accepted_)
+    return discard(side);
+  if (!is_open(side)) {
+    if (has_program_) sockets.network_.count_blocked_segment(end.endpoint, to);
     // With both sockets closed, nobody would retransmit.
     if (ends[0].socket == nullptr && ends[1].socket == nullptr) return;
-    end.outgoing.front().due = now + kRetransmission;
+    back_off(side);
+  } else if (has_program_) {
+    note_delivery(side);
   }
   while (!end.outgoing.empty() && end.outgoing.front().due <= now) {
     end.outgoing_bytes -= end.outgoing.front().bytes.size();
     arrive(1 - side, std::move(end.outgoing.front()));
     end.outgoing.pop_front();
   }
-  if (!end.outgoing.empty()) schedule(side);
+  if (!end.outgoing.empty()) return schedule(side);
+  if (std::exchange(end.awaits_delivery, false) && end.socket != nullptr) end.socket->changed();
 }
 
 void Socket::Wire::arrive(std::size_t side, Segment segment) {
@@ -135,7 +143,8 @@ void Socket::Wire::accept() {
   accepted_ = listener != sockets.listeners_.end();
   send(1, {accepted_ ? Segment::Kind::kAccept : Segment::Kind::kRefuse});
   if (!accepted_) return;
-  listener->second(std::shared_ptr<Socket>(new Socket(shared_from_this(), 1, State::kOpen)));
+  ++listener->second.waiting;
+  listener->second.accept(std::shared_ptr<Socket>(new Socket(shared_from_this(), 1, State::kOpen)));
 }
 
 }  // namespace synchrodb::sim

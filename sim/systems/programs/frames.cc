@@ -16,6 +16,7 @@ struct FrameHeader {
   std::uint64_t id;
   std::int64_t number;
   std::uint64_t token;
+  std::int64_t length;
   std::uint64_t size;
 };
 
@@ -41,7 +42,7 @@ std::optional<Frames> parse_frames(std::string_view rest) {
     rest.remove_prefix(sizeof header);
     if (header.size > rest.size()) return std::nullopt;
     frames.push_back({static_cast<Frame::Kind>(header.kind), header.id, header.number,
-                      std::string(rest.substr(0, header.size)), header.token});
+                      std::string(rest.substr(0, header.size)), header.token, header.length});
     rest.remove_prefix(header.size);
   }
   return frames;
@@ -63,8 +64,12 @@ std::uint32_t parse_address(const std::string& text) {
 bool send_turn(int channel, const Frames& frames) {
   std::string bytes(sizeof(std::uint64_t), '\0');
   for (const Frame& frame : frames) {
-    const FrameHeader header{static_cast<std::uint64_t>(frame.kind), frame.id, frame.number,
-                             frame.token, frame.data.size()};
+    const FrameHeader header{static_cast<std::uint64_t>(frame.kind),
+                             frame.id,
+                             frame.number,
+                             frame.token,
+                             frame.length,
+                             frame.data.size()};
     bytes.append(reinterpret_cast<const char*>(&header), sizeof header);
     bytes += frame.data;
   }

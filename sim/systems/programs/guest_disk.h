@@ -14,8 +14,8 @@ namespace synchrodb::sim {
 // Event loop only.
 class GuestDisk {
  public:
-  // `world` outlives this. `wake` is called when has_answers() becomes true.
-  GuestDisk(const MachineContext& world, NodeId endpoint, const DiskOptions& options,
+  // `world` and `plan` outlive this. `wake` is called when has_answers() becomes true.
+  GuestDisk(const MachineContext& world, NodeId endpoint, const Plan& plan,
             std::function<void()> wake);
   ~GuestDisk();
   GuestDisk(const GuestDisk&) = delete;
@@ -40,7 +40,7 @@ class GuestDisk {
   Owner owner_;
   Stream noise_;
   SimDisk device_;
-  ProgramDisk disk_{device_};
+  ProgramDisk disk_;
   std::function<void()> wake_;
   Frames answers_;
 };

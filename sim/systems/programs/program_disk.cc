@@ -4,20 +4,26 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ranges>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/format.h"
 #include "base/text.h"
+#include "sim/core/plan/options.h"
 #include "sim/core/support/script_error.h"
 #include "sim/systems/programs/launch_files.h"
 
 namespace synchrodb::sim {
 namespace {
 
+using FrameKind = Frame::Kind;
+
 constexpr std::size_t kMaxListedBytes = 1 << 20;
 constexpr std::size_t kMaxDirtySectors = (64 << 20) / kSectorBytes;
-// Linux writes dirty pages back after this time.
+// Linux writes dirty pages back after this time, and ext4 commits its journal after the second.
 constexpr Duration kWriteBackInterval = seconds(30);
+constexpr Duration kCommitInterval = seconds(5);
 constexpr std::size_t kMostLossesNamed = 8;
 
 // Switches a disk's faults off while it lives.
@@ -35,100 +41,97 @@ class WithoutFaults {
   DiskOptions options_;
 };
 
-std::string entry_in(std::uint64_t folder, const std::string& name) {
-  return formatted("{}/{}", folder, name);
-}
-
-std::pair<std::string, std::string> split_at(const std::string& text, std::size_t separator) {
-  return {text.substr(0, separator), text.substr(separator + 1)};
-}
-
-std::int64_t mode_of(const Launch::File& file) {
-  if (S_ISLNK(file.mode)) return file.mode;
-  return (file.contents ? S_IFREG : S_IFDIR) | (file.mode & 07777);
-}
-
-std::string link_target_of(const Launch::File& file) {
-  return S_ISLNK(file.mode) ? file.contents.value_or("") : "";
+Frame creation_of(const Launch::File& file, FileId id, const std::string& entry) {
+  if (S_ISLNK(file.mode))
+    return {FrameKind::kCreate, id, file.mode, entry + '\0' + file.contents.value_or("")};
+  return {FrameKind::kCreate, id, (file.contents ? S_IFREG : S_IFDIR) | (file.mode & 07777),
+          entry + '\0'};
 }
 
 [[noreturn]] void refuse_path(const std::string& path) {
   throw ScriptError("files: the folder of " + path + " must come before it");
 }
 
-}  // namespace
-
-const std::string& ProgramDisk::name_of(const std::string& entry) {
-  return names_.try_emplace(entry, std::to_string(names_.size())).first->second;
+std::uint64_t free_bytes(SimDisk& disk) {
+  return disk.options().capacity - std::min(disk.bytes_used(), disk.options().capacity);
 }
 
-ProgramDisk::FileId ProgramDisk::find(const std::string& entry) {
-  const Inode* inode = disk_.find(name_of(entry));
-  return inode == nullptr ? 0 : ids_.at(inode->number());
+}  // namespace
+
+ProgramDisk::ProgramDisk(const Kernel& kernel, SimDisk& disk, const Plan& plan)
+    : kernel_(kernel), disk_(disk), is_ext4_(option_value(plan, "ext4-defaults") != 0) {
+  disk_.writes_back_files_apart = true;
+}
+
+// Programs rely on a journaling file system, so only the fault torn-write leaves holes.
+CrashMode ProgramDisk::draw_crash_mode(Stream& random) {
+  return random.chance(1, 3) ? CrashMode::kLoseAll : CrashMode::kKeepPrefix;
 }
 
 // ---- A machine's start.
 
-Frames ProgramDisk::mount(const std::vector<Launch::File>& files, TrueTime now) {
+Frames ProgramDisk::mount(const std::vector<Launch::File>& files) {
   const WithoutFaults without_faults(disk_);
-  last_write_back_ = now;
-  open_all();
-  for (const Launch::File& file : files) install(file);
-  if (!files.empty()) static_cast<void>(sync_names());
-  Frames frames{{Frame::Kind::kDisk, next_id_}};
-  std::set<FileId> restored;
-  restore(kRootFolder, restored, frames);
-  return frames;
-}
-
-void ProgramDisk::open_all() {
+  SYNCHRODB_ASSERT(journal_.empty() || journal_.back().number == disk_.name_changes(),
+                   "a program's disk hears of each loss of power");
+  last_write_back_ = kernel_.now();
   open_.clear();
-  for (const auto& [entry, name] : names_) {
-    if (const FileId id = find(entry)) {
-      open_[id].file = disk_.open(name, Disk::Mode::kMustExist).value();
-      open_[id].names.insert(name);
-    }
+  for (const auto& [id, metadata] : tree_.files()) {
+    if (S_ISREG(metadata.mode))
+      open_[id] = disk_.open(std::to_string(id), Disk::Mode::kMustExist).value();
   }
+  for (const Launch::File& file : files) install(file);
+  if (!files.empty()) static_cast<void>(disk_.sync_directory());
+
+  Frames frames{{FrameKind::kDisk, next_id_}};
+  std::set<FileId> restored;
+  tree_.walk(kRootFolder, "", [&](const std::string&, const std::string& entry, FileId id) {
+    const FileTree::Metadata& metadata = *tree_.metadata(id);
+    frames.push_back({FrameKind::kCreate, id, metadata.mode, entry + '\0' + metadata.link_target});
+    if (!restored.insert(id).second) return;
+    if (changed_at_.contains(id)) frames.push_back({FrameKind::kChangedAt, id, changed_at_[id]});
+    if (S_ISREG(metadata.mode)) restore_contents(id, frames);
+  });
+  for (const auto& [id, metadata] : tree_.files()) {
+    for (const auto& [name, value] : metadata.attributes)
+      frames.push_back({FrameKind::kAttribute, id, 0, std::string(name).append(1, '\0') + value});
+  }
+  return frames;
 }
 
 void ProgramDisk::install(const Launch::File& file) {
   FileId folder = kRootFolder;
   std::string name = file.path;
   for (std::size_t slash = 0; (slash = name.find('/')) != std::string::npos;) {
-    folder = find(entry_in(folder, name.substr(0, slash)));
+    folder = tree_.find(entry_in(folder, name.substr(0, slash)));
     if (folder == 0) refuse_path(file.path);
     name.erase(0, slash + 1);
   }
   const std::string entry = entry_in(folder, name);
-  if (file.removed) return record({Frame::Kind::kRemove, 0, 0, entry});
-  if (find(entry) == 0) {
-    create(entry, next_id_, {mode_of(file), link_target_of(file)});
-  } else if (S_ISREG(mode_of(file))) {
-    record({Frame::Kind::kTruncated, find(entry)});
-    static_cast<void>(sync(find(entry)));
-  }
-  if (S_ISREG(mode_of(file))) disk_.preload(name_of(entry), file.contents.value_or(""));
+  if (file.removed) return remove_all(entry);
+  if (tree_.find(entry) == 0) change_tree(creation_of(file, next_id_, entry));
+  const FileId id = tree_.find(entry);
+  if (!open_.contains(id) || !file.contents) return;
+  if (open_.at(id)->size() > 0) static_cast<void>(open_.at(id)->truncate(0));
+  static_cast<void>(open_.at(id)->sync());
+  disk_.preload(std::to_string(id), *file.contents);
 }
 
-template <class Visit>
-void ProgramDisk::walk(FileId folder, const std::string& path, const Visit& visit) {
-  const std::string prefix = entry_in(folder, "");
-  for (auto named = names_.lower_bound(prefix);
-       named != names_.end() && named->first.starts_with(prefix); ++named) {
-    const FileId id = find(named->first);
-    if (id == 0) continue;
-    const auto mode = static_cast<std::uint32_t>(metadata_.at(id).mode);
-    const std::string own_path = path + named->first.substr(prefix.size());
-    visit(own_path, mode, *disk_.find(named->second));
-    if (S_ISDIR(mode)) walk(id, own_path + "/", visit);
-  }
+void ProgramDisk::remove_all(const std::string& entry) {
+  std::vector<std::string> entries{entry};
+  tree_.walk(tree_.find(entry), "",
+             [&](const std::string&, const std::string& held, FileId) { entries.push_back(held); });
+  for (const std::string& each : std::views::reverse(entries))
+    change_tree({FrameKind::kRemove, 0, 0, each});
 }
 
-std::vector<ProgramDisk::Listed> ProgramDisk::list() {
+std::vector<ProgramDisk::Listed> ProgramDisk::list() const {
   std::vector<Listed> listed;
-  walk(kRootFolder, "", [&](const std::string& path, std::uint32_t mode, const Inode& inode) {
+  tree_.walk(kRootFolder, "", [&](const std::string& path, const std::string&, FileId id) {
+    const std::uint32_t mode = tree_.metadata(id)->mode;
     if (S_ISDIR(mode)) listed.push_back({{path, std::nullopt, mode & ALLPERMS}});
     if (!S_ISREG(mode)) return;
+    const Inode& inode = *inode_of(id);
     std::string contents(inode.size() <= kMaxListedBytes ? inode.size() : 0, '\0');
     inode.read(0, contents.data(), contents.size());
     listed.push_back({{path, std::move(contents), mode & ALLPERMS}, inode.size()});
@@ -136,27 +139,9 @@ std::vector<ProgramDisk::Listed> ProgramDisk::list() {
   return listed;
 }
 
-void ProgramDisk::restore(FileId folder, std::set<FileId>& restored, Frames& frames) {
-  const std::string prefix = entry_in(folder, "");
-  for (auto named = names_.lower_bound(prefix);
-       named != names_.end() && named->first.starts_with(prefix); ++named) {
-    const FileId id = find(named->first);
-    if (id == 0) continue;
-    const Metadata& metadata = metadata_.at(id);
-    frames.push_back(
-        {Frame::Kind::kCreate, id, metadata.mode, named->first + '\0' + metadata.link_target});
-    if (!restored.insert(id).second) continue;
-    if (metadata.changed_at != 0)
-      frames.push_back({Frame::Kind::kChangedAt, id, metadata.changed_at});
-    if (S_ISDIR(metadata.mode)) restore(id, restored, frames);
-    if (S_ISREG(metadata.mode)) restore_contents(id, frames);
-  }
-}
-
 // Holes stay holes: a preallocated log is mostly one.
-void ProgramDisk::restore_contents(FileId id, Frames& frames) {
-  const OpenFile& open = open_.at(id);
-  const Inode& inode = *disk_.find(*open.names.begin());
+void ProgramDisk::restore_contents(FileId id, Frames& frames) const {
+  const Inode& inode = *inode_of(id);
   const auto is_written = [&](std::uint64_t at) {
     return at < inode.size() && inode.has_block_of(at / kSectorBytes);
   };
@@ -164,180 +149,255 @@ void ProgramDisk::restore_contents(FileId id, Frames& frames) {
     const std::uint64_t begin = at;
     while (is_written(at)) at += BlockPool::kBlockBytes;
     if (at == begin) continue;
-    frames.push_back({Frame::Kind::kStored, id, static_cast<std::int64_t>(begin),
-                      open.file->read(begin, at - begin).value()});
+    frames.push_back({FrameKind::kStored, id, static_cast<std::int64_t>(begin),
+                      open_.at(id)->read(begin, at - begin).value()});
   }
-  frames.push_back({Frame::Kind::kTruncated, id, static_cast<std::int64_t>(inode.size())});
+  frames.push_back({FrameKind::kTruncated, id, static_cast<std::int64_t>(inode.size())});
 }
 
 // ---- Changes that have happened.
 
 void ProgramDisk::record(const Frame& frame) {
   const WithoutFaults without_faults(disk_);
-  const auto open = open_.find(frame.id);
-  const auto number = static_cast<std::uint64_t>(frame.number);
-  if (frame.kind == Frame::Kind::kCreate) {
-    const auto [entry, target] = split_at(frame.data, frame.data.find('\0'));
-    create(entry, frame.id, {frame.number, target});
-  } else if (frame.kind == Frame::Kind::kRename) {
-    const auto [from, to] = split_at(frame.data, frame.data.find('\0'));
-    rename(from, to);
-  } else if (frame.kind == Frame::Kind::kRemove) {
-    forget_name(frame.data);
-    static_cast<void>(disk_.remove(name_of(frame.data)));  // a socket's name is not kept
-  } else if (open == open_.end()) {
-    return;  // the file has no name any more
-  } else if (frame.kind == Frame::Kind::kMode) {
-    metadata_.at(frame.id).mode = frame.number;
-  } else if (frame.kind == Frame::Kind::kChangedAt) {
-    metadata_.at(frame.id).changed_at = frame.number;
-  } else if (frame.kind == Frame::Kind::kStored) {
-    static_cast<void>(open->second.file->write(number, frame.data));
+  if (frame.kind <= FrameKind::kAttribute) return change_tree(frame);
+  if (tree_.metadata(frame.id) == nullptr) return;  // the file has no name any more
+  if (frame.kind == FrameKind::kChangedAt) {
+    changed_at_[frame.id] = frame.number;
+  } else if (frame.kind == FrameKind::kPreloaded) {
+    disk_.preload(std::to_string(frame.id), frame.data);
   } else {
-    static_cast<void>(open->second.file->truncate(number));
+    static_cast<void>(change_contents(frame, *open_.at(frame.id)));
   }
 }
 
-void ProgramDisk::create(const std::string& entry, FileId id, Metadata metadata) {
-  const std::string& name = name_of(entry);
-  OpenFile& open = open_[id];
-  if (open.file != nullptr) {
-    disk_.link(*open.names.begin(), name);
+// Each change of the tree is one change in the SimDisk's journal.
+void ProgramDisk::change_tree(const Frame& frame) {
+  settle_journal();
+  const FileTree::Effects effects = tree_.apply(frame);
+  if (effects.touched.empty()) return;
+  if (effects.created != 0 && S_ISREG(frame.number)) {
+    open_[frame.id] = disk_.open(std::to_string(frame.id), Disk::Mode::kCreate).value();
+  } else if (open_.erase(effects.deleted) != 0) {
+    static_cast<void>(disk_.remove(std::to_string(effects.deleted)));
   } else {
-    open.file = disk_.open(name, Disk::Mode::kCreate).value();
-    ids_[disk_.find(name)->number()] = id;
-    metadata_[id] = std::move(metadata);
+    disk_.note_name_change();
   }
-  open.names.insert(name);
-  newly_named_[id] = ++name_changes_;
-  next_id_ = std::max(next_id_, id + 1);
+  journal_.push_back({frame, disk_.name_changes(), kernel_.now()});
+  for (const FileId id : effects.touched) reach_[id].of_fsync = disk_.name_changes();
+  if (effects.created != 0) reach_[frame.id].of_fdatasync = disk_.name_changes();
+  reach_.erase(effects.deleted);
+  changed_at_.erase(effects.deleted);
+  next_id_ = std::max(next_id_, effects.created + 1);
+
+  // With auto_da_alloc, ext4 writes a file before the rename by which it replaces another.
+  if (!open_.contains(effects.replacing)) return;
+  if (is_ext4_) static_cast<void>(open_.at(effects.replacing)->sync());
+  flushed_by_ext4_.insert(effects.replacing);
 }
 
-void ProgramDisk::rename(const std::string& from, const std::string& to) {
-  const FileId id = find(from);
-  if (id == find(to)) return;
-  if (id == 0) return record({Frame::Kind::kRemove, 0, 0, to});
-  forget_name(to);
-  static_cast<void>(disk_.rename(name_of(from), name_of(to)));
-  open_.at(id).names.erase(name_of(from));
-  open_.at(id).names.insert(name_of(to));
-  newly_named_[id] = ++name_changes_;
+void ProgramDisk::settle_journal() {
+  for (; !journal_.empty() && journal_.front().number <= disk_.durable_name_changes();
+       journal_.pop_front()) {
+    durable_.apply(journal_.front().frame);
+  }
 }
 
-void ProgramDisk::forget_name(const std::string& entry) {
-  const auto open = open_.find(find(entry));
-  if (open == open_.end()) return;
-  open->second.names.erase(name_of(entry));
-  if (open->second.names.empty()) open_.erase(open);
+void ProgramDisk::note_write(FileId id, bool grows) {
+  Reach& reach = reach_[id];
+  reach.is_written = true;
+  reach.has_grown = reach.has_grown || grows;
+  if (grows) reach.of_fdatasync = reach.of_fsync;
+  flushed_by_ext4_.erase(id);
 }
 
 // ---- Writes and syncs.
 
-int ProgramDisk::perform(const Frame& frame) {
-  const auto open = open_.find(frame.id);
-  const auto number = static_cast<std::uint64_t>(frame.number);
-  Result<> done;
-  if (frame.kind != Frame::Kind::kSync && open != open_.end()) {
-    const std::shared_ptr<File> file = open->second.file;  // it may lose its name meanwhile
-    done = frame.kind == Frame::Kind::kResize ? file->truncate(number)
-                                              : file->write(number, frame.data);
+Frame ProgramDisk::perform(const Frame& frame) {
+  const auto offset = static_cast<std::uint64_t>(frame.number);
+  Result<std::size_t> done = frame.data.size();
+  Result<> synced;
+  if (frame.kind == FrameKind::kSpace) {
+    done = free_bytes(disk_);
+  } else if (frame.kind == FrameKind::kSync) {
+    synced = frame.id == 0 ? sync_all() : sync(frame.id, false);
+  } else if (frame.kind == FrameKind::kDataSync) {
+    synced = sync(frame.id, true, offset, static_cast<std::uint64_t>(frame.length));
+  } else if (const auto open = open_.find(frame.id); open != open_.end()) {
+    done = change_contents(frame, *auto(open->second));  // it may lose its name meanwhile
+    const bool is_of_data = frame.kind == FrameKind::kDataSyncedWrite;
+    if (done && (is_of_data || frame.kind == FrameKind::kSyncedWrite))
+      synced = sync(frame.id, is_of_data, offset, done.value());
   }
-  if (done && (frame.kind == Frame::Kind::kSync || frame.kind == Frame::Kind::kSyncedWrite)) {
-    done = sync(frame.id);
-  }
-  if (done) return 0;
-  if (done.error().code != ErrorCode::kNoSpace) return EIO;
-  flooded_ = flooded_ || disk_.options().capacity == DiskOptions{}.capacity;
-  return ENOSPC;
+  const bool is_full = !done && done.error().code == ErrorCode::kNoSpace;
+  flooded_ = flooded_ || (is_full && disk_.options().capacity == DiskOptions{}.capacity);
+  const std::int64_t result = is_full          ? -ENOSPC
+                              : done && synced ? static_cast<std::int64_t>(done.value())
+                                               : -EIO;
+  return {FrameKind::kDiskDone,
+          0,
+          result,
+          "",
+          frame.token,
+          static_cast<std::int64_t>(DiskOptions{}.capacity)};
 }
 
-Result<> ProgramDisk::sync(FileId id) {
-  std::vector<std::shared_ptr<File>> files;
-  bool names = id == 0 || id == kRootFolder || newly_named_.contains(id);
-  for (auto open = open_.lower_bound(id); open != open_.end() && (id == 0 || open->first == id);
-       ++open) {
-    const bool is_folder = S_ISDIR(metadata_.at(open->first).mode);
-    names = names || is_folder;
-    if (!is_folder) files.push_back(open->second.file);
+Result<std::size_t> ProgramDisk::change_contents(const Frame& frame, File& file) {
+  const auto number = static_cast<std::uint64_t>(frame.number);
+  const std::uint64_t size = file.size();
+  Result<std::size_t> done = std::size_t{0};
+  if (frame.kind == FrameKind::kResize || frame.kind == FrameKind::kTruncated) {
+    if (const Result<> resized = file.truncate(number); !resized) done = resized.error();
+  } else if (frame.kind == FrameKind::kZero) {
+    if (const Result<> zeroed = zero(frame, file); !zeroed) done = zeroed.error();
+  } else {
+    done = write_what_fits(file, number, frame.data);
   }
-  for (const std::shared_ptr<File>& file : files) {
+  note_write(frame.id, file.size() != size);
+  return done;
+}
+
+Result<std::size_t> ProgramDisk::write_what_fits(File& file, std::uint64_t offset,
+                                                 std::string_view bytes) {
+  Result<> written = file.write(offset, bytes);
+  if (!written && written.error().code == ErrorCode::kNoSpace) {
+    const std::uint64_t end = file.size() + free_bytes(disk_);
+    bytes = bytes.substr(0, end - std::min(offset, end));
+    if (!bytes.empty()) written = file.write(offset, bytes);
+  }
+  if (!written) return written.error();
+  return bytes.size();
+}
+
+Result<> ProgramDisk::zero(const Frame& frame, File& file) {
+  static const std::string kZeros(BlockPool::kBlockBytes, '\0');
+  const auto begin = static_cast<std::uint64_t>(frame.number);
+  const std::uint64_t end = std::min(begin + static_cast<std::uint64_t>(frame.length), file.size());
+  for (std::uint64_t at = begin, next = 0; at < end; at = next) {
+    next = std::min(at - at % kZeros.size() + kZeros.size(), end);
+    const Inode* inode = inode_of(frame.id);
+    if (inode == nullptr || !inode->has_block_of(at / kSectorBytes)) continue;
+    if (Result<> written = file.write(at, std::string_view(kZeros).substr(0, next - at)); !written)
+      return written;
+  }
+  return {};
+}
+
+Result<> ProgramDisk::sync(FileId id, bool is_of_data, std::uint64_t offset, std::uint64_t length) {
+  if (tree_.metadata(id) == nullptr) return {};
+  const bool is_folder = !open_.contains(id);
+  const Reach reach = reach_[id];
+  const std::uint64_t last = is_of_data && !is_folder ? reach.of_fdatasync : reach.of_fsync;
+  const std::uint64_t all = disk_.name_changes();
+  reach_[id].is_written = reach_[id].has_grown = false;
+  if (!is_folder) {
+    Result<> synced = length == 0 ? auto(open_.at(id))->sync()
+                                  : disk_.sync_range(std::to_string(id), offset, length);
+    if (!synced) return synced;
+  }
+  const bool has_names = is_folder || last > disk_.durable_name_changes();
+  if (Result<> synced = has_names ? disk_.sync_names(last) : Result<>{}; !synced) return synced;
+  // ext4 has one transaction for all files, and commits it whole.
+  if (has_names || (is_of_data ? reach.has_grown : reach.is_written))
+    committed_by_ext4_ = std::max(committed_by_ext4_, all);
+  return {};
+}
+
+Result<> ProgramDisk::sync_all() {
+  const std::uint64_t last = disk_.name_changes();
+  for (const auto& [id, file] : auto(open_)) {
     if (Result<> synced = file->sync(); !synced) return synced;
   }
-  return names ? sync_names() : Result<>{};
-}
-
-Result<> ProgramDisk::sync_names() {
-  const std::uint64_t covered = name_changes_;
-  if (Result<> synced = disk_.sync_directory(); !synced) return synced;
-  std::erase_if(newly_named_, [covered](const auto& file) { return file.second <= covered; });
-  return {};
+  return disk_.sync_names(last);
 }
 
 void ProgramDisk::write_back() {
   const WithoutFaults without_faults(disk_);
-  static_cast<void>(sync(0));
+  static_cast<void>(sync_all());
 }
 
-bool ProgramDisk::write_back_is_due(TrueTime now) {
-  if (disk_.unsynced() <= kMaxDirtySectors && now - last_write_back_ < kWriteBackInterval)
+bool ProgramDisk::write_back_is_due() {
+  if (disk_.unsynced() <= kMaxDirtySectors && kernel_.now() - last_write_back_ < kWriteBackInterval)
     return false;
-  last_write_back_ = now;
+  last_write_back_ = kernel_.now();
   return true;
 }
 
 // ---- A loss of power.
 
-std::map<std::string, ProgramDisk::Remembered> ProgramDisk::files_by_path() {
+std::map<std::string, ProgramDisk::Remembered> ProgramDisk::files_by_path() const {
   std::map<std::string, Remembered> files;
-  walk(kRootFolder, "", [&](const std::string& path, std::uint32_t mode, const Inode& inode) {
-    files[S_ISDIR(mode) ? path + "/" : path] = {inode.number(), inode.size()};
+  tree_.walk(kRootFolder, "", [&](const std::string& path, const std::string&, FileId id) {
+    const Inode* inode = inode_of(id);
+    files[S_ISDIR(tree_.metadata(id)->mode) ? path + "/" : path] = {
+        id, inode == nullptr ? 0 : inode->size()};
   });
   return files;
 }
 
 void ProgramDisk::remember_files() {
+  for (const Change& change : journal_) {
+    if (kernel_.now() - change.time > kCommitInterval)
+      committed_by_ext4_ = std::max(committed_by_ext4_, change.number);
+  }
+  const WithoutFaults without_faults(disk_);
+  if (is_ext4_) static_cast<void>(disk_.sync_names(committed_by_ext4_));
   remembered_ = files_by_path();
 }
 
-std::string ProgramDisk::describe_losses() {
-  std::map<std::string, Remembered> left = files_by_path();
+std::string ProgramDisk::describe_loss(const std::string& path, Remembered before,
+                                       Remembered after) const {
+  const auto bytes = [](std::uint64_t count) { return plural(count, "byte", "bytes"); };
+  if (after.id == 0)
+    return path.ends_with('/') ? path : formatted("{} ({})", path, bytes(before.size));
+  if (after.id != before.id) return "the replacement of " + path;
+  if (after.size < before.size)
+    return formatted("the last {} of {}", bytes(before.size - after.size), path);
+  const Inode* inode = inode_of(after.id);
   const auto& changed = disk_.last_crash().changed_bytes;
+  const auto found = inode == nullptr ? changed.end() : changed.find(inode->number());
+  if (found == changed.end() || found->second == 0) return "";
+  return formatted("{} within {}", bytes(found->second), path);
+}
+
+std::string ProgramDisk::describe_losses() {
+  settle_journal();
+  journal_.clear();
+  reach_.clear();
+  const FileTree old_tree = std::exchange(tree_, durable_);
+  bool is_beyond_ext4 = std::exchange(committed_by_ext4_, 0) > disk_.durable_name_changes();
+  std::map<std::string, Remembered> left = files_by_path();
   std::vector<std::string> losses;
   for (const auto& [path, before] : std::exchange(remembered_, {})) {
-    const auto after = left.extract(path);
-    const auto bytes = [](std::uint64_t count) { return plural(count, "byte", "bytes"); };
-    if (after.empty()) {
-      losses.push_back(path.ends_with('/') ? path : formatted("{} ({})", path, bytes(before.size)));
-    } else if (after.mapped().inode != before.inode) {
-      losses.push_back("the replacement of " + path);
-    } else if (after.mapped().size < before.size) {
-      losses.push_back(
-          formatted("the last {} of {}", bytes(before.size - after.mapped().size), path));
-    } else if (const auto found = changed.find(before.inode);
-               found != changed.end() && found->second > 0) {
-      losses.push_back(formatted("{} within {}", bytes(found->second), path));
+    const auto found = left.extract(path);
+    const Remembered after = found.empty() ? Remembered{} : found.mapped();
+    if (std::string loss = describe_loss(path, before, after); !loss.empty()) {
+      losses.push_back(std::move(loss));
+      is_beyond_ext4 |= after.id == before.id && flushed_by_ext4_.contains(after.id);
+    } else if (*old_tree.metadata(before.id) != *tree_.metadata(before.id)) {
+      losses.push_back("a change of the mode or the attributes of " + path);
     }
   }
+  flushed_by_ext4_.clear();
   for (const auto& [path, file] : left) losses.push_back("the removal of " + path);
   if (const std::size_t count = losses.size(); count > kMostLossesNamed) {
     losses.resize(kMostLossesNamed);
     losses.push_back(formatted("and {} more", count - kMostLossesNamed));
   }
-  return join(losses, ", ");
+  return join(losses, ", ") + (is_beyond_ext4 && !losses.empty() ? kBeyondExt4 : "");
 }
 
 Frames frames_of_files(const std::vector<Launch::File>& files) {
   Frames frames;
-  std::map<std::string, std::uint64_t> ids{{"", kRootFolder}};
+  std::map<std::string, FileId> ids{{"", kRootFolder}};
   for (const Launch::File& file : files) {
     const std::string path = "/" + file.path;
-    const auto [folder, name] = split_at(path, path.rfind('/'));
+    const std::string folder = path.substr(0, path.rfind('/'));
     if (!ids.contains(folder)) refuse_path(file.path);
-    const std::uint64_t id = ids.try_emplace(path, kRootFolder + ids.size()).first->second;
-    frames.push_back({Frame::Kind::kCreate, id, mode_of(file),
-                      entry_in(ids.at(folder), name) + '\0' + link_target_of(file)});
+    const FileId id = ids.try_emplace(path, kRootFolder + ids.size()).first->second;
+    frames.push_back(
+        creation_of(file, id, entry_in(ids.at(folder), path.substr(folder.size() + 1))));
     if (file.contents && !S_ISLNK(file.mode))
-      frames.push_back({Frame::Kind::kStored, id, 0, *file.contents});
+      frames.push_back({FrameKind::kStored, id, 0, *file.contents});
   }
   return frames;
 }

@@ -28,15 +28,21 @@ ProgramNode::ProgramNode(const ProgramMachine& machine, Programs& programs, std:
       sockets_(machine.sockets, machine.id, [this] { machine_.kernel.wake(scheduler_); }),
       supervisor_(std::make_unique<SupervisorProcess>(
           launch_, seed, static_cast<std::uint32_t>(machine.id.value), machine.life,
-          machine.disk.mount(launch_.files, machine.kernel.now()))),
+          machine.disk.mount(launch_.files), machine.boot)),
       scheduler_(machine.kernel.spawn(machine.owner, "program", [this] { schedule_turns(); })),
       running_commands_(launch_.commands.size()) {
   launch_.files = {};
   programs.disks[machine.index] = &machine.disk;
+  // A program may sleep until a time of day.
+  machine.clock.on_change = [this] {
+    clock_was_set_ = true;
+    machine_.kernel.wake(scheduler_);
+  };
   report("started");
 }
 
 ProgramNode::~ProgramNode() {
+  machine_.clock.on_change = nullptr;
   machine_.kernel.cancel(turn_);
 }
 
@@ -60,6 +66,11 @@ void ProgramNode::stop() {
   machine_.disk.remember_files();
   flush_output();
   if (!ended_ || terminating_) report("stopped");
+}
+
+void ProgramNode::close_sockets() {
+  if (supervisor_ == nullptr) return;
+  for (const Frame& frame : supervisor_->close_sockets()) sockets_.perform(frame);
 }
 
 void ProgramNode::record_files() {
@@ -88,12 +99,13 @@ void ProgramNode::schedule_turns() {
 
 Instant ProgramNode::next_turn() const {
   if (supervisor_ == nullptr || ended_) return kNever;
-  return inputs_.empty() && !sockets_.has_changes() ? deadline_ : busy_until_;
+  return inputs_.empty() && !sockets_.has_changes() && !clock_was_set_ ? deadline_ : busy_until_;
 }
 
 void ProgramNode::take_turn() {
   Kernel& kernel = machine_.kernel;
   sockets_.add_changes(inputs_);
+  clock_was_set_ = false;
   SupervisorProcess::Turn turn =
       supervisor_->run(machine_.clock.now(), stamp_reading(machine_.clock.wall_now()),
                        kernel.now() - TrueTime{}, std::exchange(inputs_, {}));
@@ -102,7 +114,7 @@ void ProgramNode::take_turn() {
   kernel.feed(DigestKind::kWorld, machine_.index, turn.digest);
   for (Frame& frame : turn.frames) perform(std::move(frame));
   if (machine_.disk.flooded()) give_up("a program floods its disk");
-  if (machine_.disk.write_back_is_due(kernel.now())) write_back();
+  if (machine_.disk.write_back_is_due()) write_back();
   turn_pending_ = false;
   kernel.wake(scheduler_);
 }
@@ -116,9 +128,9 @@ void ProgramNode::perform(Frame frame) {
   if (frame.kind == Kind::kGaveUp) return give_up(frame.data);
   machine_.kernel.feed(DigestKind::kWorld, static_cast<std::uint64_t>(frame.kind),
                        stable_hash(frame.data));
-  if (frame.kind >= Kind::kWrite) return ask_disk(std::move(frame));
-  if (frame.kind >= Kind::kCreate) return machine_.disk.record(frame);
-  if (frame.kind >= Kind::kListen) return sockets_.perform(frame);
+  if (frame.asks_disk()) return ask_disk(std::move(frame));
+  if (frame.reports_disk_change()) return machine_.disk.record(frame);
+  if (frame.is_of_network()) return sockets_.perform(frame);
   if (frame.kind == Kind::kOutput) return on_output(frame);
   if (frame.kind == Kind::kExited) return on_exit(frame);
   report("refused", std::move(frame.data));
@@ -126,8 +138,8 @@ void ProgramNode::perform(Frame frame) {
 
 void ProgramNode::ask_disk(Frame frame) {
   machine_.kernel.spawn(machine_.owner, "disk", [this, request = std::move(frame)] {
-    const int error = machine_.disk.perform(request);
-    inputs_.push_back({Frame::Kind::kDiskDone, 0, error, "", request.token});
+    Frame done = machine_.disk.perform(request);
+    inputs_.push_back(std::move(done));
     machine_.kernel.wake(scheduler_);
   });
 }

@@ -25,6 +25,7 @@ struct ProgramMachine {
   SimClock& clock;
   Sockets& sockets;
   ProgramDisk& disk;
+  Boot& boot;
 };
 
 // Event loop only. Kernel::kill_owner() precedes its destruction.
@@ -44,6 +45,8 @@ class ProgramNode {
   void report_losses();
   // The machine is about to be killed or to lose power.
   void stop();
+  // The machine has been killed, and has kept its power.
+  void close_sockets();
 
   // Called once a command has ended unasked, or all have after terminate().
   std::function<void()> on_ended;
@@ -72,6 +75,7 @@ class ProgramNode {
   TaskId scheduler_;
   EventId turn_;
   bool turn_pending_ = false;
+  bool clock_was_set_ = false;
   Frames inputs_;
   Instant busy_until_;
   Instant deadline_;

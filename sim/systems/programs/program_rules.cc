@@ -18,7 +18,6 @@ std::string why_not_for_programs(const FaultAction& action) {
     return "it needs SynchroDB's engine";
   }
   switch (kind) {
-    case FaultKind::kDuplication:
     case FaultKind::kBitFlip:
     case FaultKind::kMessageTypeLoss:
       return "TCP hides it from them";

@@ -1,4 +1,5 @@
-// A machine's connections: turns its supervisor's frames into calls of Sockets, and back.
+// A machine's connections and datagrams: turns its supervisor's frames into calls of Sockets, and
+// back.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,10 @@
 
 namespace synchrodb::sim {
 
-// Event loop only. Sockets::kill() of the machine precedes its destruction.
+// From the data of Frame::Kind::kLimits.
+TcpLimits parse_limits(const std::string& numbers);
+
+// Event loop only. Sockets::kill() of the machine precedes its destruction, which closes all.
 class ProgramSockets {
  public:
   // `wake` is called when add_changes() has something new.
@@ -28,12 +32,15 @@ class ProgramSockets {
   // The last two flags are what the supervisor knows.
   struct Connection {
     std::shared_ptr<Socket> socket;
-    bool paused = false;  // the supervisor wants no more bytes for now
+    bool paused = false;   // the supervisor wants no more bytes for now
+    bool flushes = false;  // it waits until all that it has sent has arrived
     Socket::State reported = Socket::State::kConnecting;
     bool reported_full = false;
   };
 
-  void listen(std::uint16_t port);
+  void listen(std::uint16_t port, std::uint64_t backlog);
+  void send_datagram(const Frame& frame);
+  void on_datagram(Datagram datagram);
   void dial(const Frame& frame);
   Connection& add(std::uint64_t id, std::shared_ptr<Socket> socket);
   static void report(std::uint64_t id, Connection& connection, Frames& frames);

@@ -13,9 +13,10 @@ namespace {
 
 class ProgramSoftware final : public Software {
  public:
-  ProgramSoftware(Machine& machine, Programs& programs)
+  ProgramSoftware(Machine& machine, Programs& programs, const Plan& plan)
       : machine_(machine),
         programs_(programs),
+        plan_(plan),
         noise_(machine.world().streams.stream("server", machine.index())) {
     machine_.install(*this);
   }
@@ -26,10 +27,12 @@ class ProgramSoftware final : public Software {
  private:
   void start() override {
     const MachineContext& world = machine_.world();
-    if (disk_ == nullptr) disk_ = std::make_unique<ProgramDisk>(machine_.disk());
+    if (disk_ == nullptr)
+      disk_ = std::make_unique<ProgramDisk>(world.kernel, machine_.disk(), plan_);
+    has_power_ = true;
     node_ = std::make_unique<ProgramNode>(
         ProgramMachine{machine_.index(), machine_.id(), machine_.life(), world.kernel,
-                       machine_.owner(), machine_.clock(), world.sockets, *disk_},
+                       machine_.owner(), machine_.clock(), world.sockets, *disk_, boot_},
         programs_, world.streams.stream("program", machine_.index(), machine_.life()).next());
     node_->disk_was_struck = [this] { return machine_.disk_was_struck(); };
     node_->on_ended = [this] {
@@ -46,17 +49,20 @@ class ProgramSoftware final : public Software {
     if (node_ != nullptr) node_->write_back();
   }
   void on_event(const char* event) override {
-    if (std::string_view(event) == "power-lost") node_->report_losses();
+    if (std::string_view(event) != "power-lost") return;
+    node_->report_losses();
+    has_power_ = false;
   }
   void on_wiped() override {
     programs_.disks.erase(machine_.index());
     disk_.reset();
+    boot_.lose_power();
   }
-  // Programs rely on a journaling file system, so only the fault torn-write leaves holes.
   std::optional<CrashMode> draw_crash_mode() override {
-    return noise_.chance(1, 2) ? CrashMode::kLoseAll : CrashMode::kKeepPrefix;
+    return ProgramDisk::draw_crash_mode(noise_);
   }
   void stop() override {
+    has_power_ ? node_->close_sockets() : boot_.lose_power();
     node_.reset();
     leads_ = false;
   }
@@ -76,7 +82,10 @@ class ProgramSoftware final : public Software {
 
   Machine& machine_;
   Programs& programs_;
+  const Plan& plan_;
   Stream noise_;
+  Boot boot_;
+  bool has_power_ = true;
   std::unique_ptr<ProgramDisk> disk_;
   std::unique_ptr<ProgramNode> node_;  // while the process runs
   bool leads_ = false;
@@ -103,7 +112,7 @@ class ProgramSystem final : public ClusterSystem {
                       {.spare_machines = programs.spares, .sockets_carry_all_traffic = true}),
         programs_(programs),
         nemesis_(context_, machines_, plan, client_endpoints()) {
-    for (Machine& machine : machines_) software_.emplace_back(machine, programs);
+    for (Machine& machine : machines_) software_.emplace_back(machine, programs, plan);
     programs_.on_event = [this] { on_news(); };
   }
 

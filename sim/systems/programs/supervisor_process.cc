@@ -14,11 +14,18 @@
 #include <iterator>
 #include <utility>
 
+#include "base/hash.h"
+
 namespace synchrodb::sim {
 namespace {
 
-// Programs take a monotonic time near 0 for "never", so their machines have been up for a while.
-constexpr std::int64_t kUptime = seconds(1'000).ns;
+// A test finds its machines up for a while. After a loss of power, programs start with the machine.
+Duration draw_uptime(std::uint64_t random, bool is_after_outage) {
+  const Duration least = is_after_outage ? seconds(30) : seconds(1'000);
+  const Duration spread = is_after_outage ? seconds(60) : seconds(100'000);
+  return least +
+         Duration{static_cast<std::int64_t>(random % static_cast<std::uint64_t>(spread.ns))};
+}
 
 Frames describe_machine(const Launch& launch, std::uint64_t seed, std::uint32_t number,
                         std::uint64_t life) {
@@ -80,8 +87,11 @@ class SupervisorProcess::CorePin {
 };
 
 SupervisorProcess::SupervisorProcess(const Launch& launch, std::uint64_t seed, std::uint32_t number,
-                                     std::uint64_t life, Frames disk)
-    : pin_(CorePin::of_this_thread()), first_turn_(describe_machine(launch, seed, number, life)) {
+                                     std::uint64_t life, Frames disk, Boot& boot)
+    : pin_(CorePin::of_this_thread()),
+      boot_(boot),
+      seed_(hash_mix(seed, number)),
+      first_turn_(describe_machine(launch, seed, number, life)) {
   std::ranges::move(disk, std::back_inserter(first_turn_));
   spawn(launch);
 }
@@ -128,13 +138,23 @@ SupervisorProcess::~SupervisorProcess() {
   }
 }
 
+void SupervisorProcess::boot_at(Instant now) {
+  if (!boot_.id_) {
+    boot_.id_ = seed_;
+    boot_.origin_ = draw_uptime(seed_, boot_.is_after_outage_) - Duration{now.ns};
+  }
+  first_turn_.push_back({Frame::Kind::kBoot, *boot_.id_});
+  first_turn_.append_range(boot_.closed_ports_);
+}
+
 SupervisorProcess::Turn SupervisorProcess::run(Instant now, WallTime wall, Duration elapsed,
                                                Frames inputs) {
+  if (!first_turn_.empty()) boot_at(now);
   inputs.insert(inputs.begin(), std::make_move_iterator(first_turn_.begin()),
                 std::make_move_iterator(first_turn_.end()));
   first_turn_ = {};
-  inputs.push_back({Frame::Kind::kRun, static_cast<std::uint64_t>(wall.ns), now.ns + kUptime, "",
-                    static_cast<std::uint64_t>(elapsed.ns)});
+  inputs.push_back({Frame::Kind::kRun, static_cast<std::uint64_t>(wall.ns),
+                    (now + boot_.origin_).ns, "", static_cast<std::uint64_t>(elapsed.ns)});
   Turn turn = exchange(inputs);
   turn.now = std::max(turn.now, now);
   return turn;
@@ -143,6 +163,17 @@ SupervisorProcess::Turn SupervisorProcess::run(Instant now, WallTime wall, Durat
 Frames SupervisorProcess::report_files() {
   if (!first_turn_.empty()) return {};
   return exchange({{Frame::Kind::kReportFiles}}).frames;
+}
+
+Frames SupervisorProcess::close_sockets() {
+  if (!first_turn_.empty()) return {};
+  Frames resets;
+  boot_.closed_ports_.clear();
+  for (Frame& frame : exchange({{Frame::Kind::kKill}}).frames) {
+    if (frame.kind == Frame::Kind::kClosedPort) boot_.closed_ports_.push_back(frame);
+    if (frame.kind == Frame::Kind::kReset) resets.push_back(frame);
+  }
+  return resets;
 }
 
 SupervisorProcess::Turn SupervisorProcess::exchange(const Frames& frames) {
@@ -154,8 +185,8 @@ SupervisorProcess::Turn SupervisorProcess::exchange(const Frames& frames) {
   const Frame idle = answer->back();
   answer->pop_back();
   const auto deadline = static_cast<std::int64_t>(idle.id);
-  return {std::move(*answer), Instant{idle.number - kUptime},
-          deadline == kNoDeadline ? kNever : Instant{deadline - kUptime}, idle.token};
+  return {std::move(*answer), Instant{idle.number - boot_.origin_.ns},
+          deadline == kNoDeadline ? kNever : Instant{deadline - boot_.origin_.ns}, idle.token};
 }
 
 }  // namespace synchrodb::sim

@@ -50,6 +50,22 @@ struct Launch {
   bool opens_loopback = false;   // other machines reach what listens only at 127.0.0.1
 };
 
+// What a machine's kernel keeps from one life of its programs to the next.
+class Boot {
+ public:
+  Boot() = default;
+  void lose_power() { *this = Boot(true); }
+
+ private:
+  friend class SupervisorProcess;
+  explicit Boot(bool is_after_outage) : is_after_outage_(is_after_outage) {}
+
+  bool is_after_outage_ = false;
+  std::optional<std::uint64_t> id_;
+  Duration origin_;  // the machine's monotonic clock minus the simulator's
+  Frames closed_ports_;
+};
+
 class SupervisorProcess {
  public:
   // What a machine did in a turn. Times are on the simulator's monotonic clock for that machine.
@@ -62,9 +78,9 @@ class SupervisorProcess {
 
   // `number` gives the machine's address, and `life` its process ids. `disk`: the frames that
   // restore it; the launch's files are not looked at. Whatever goes wrong, here or later, arrives
-  // as a frame kGaveUp.
+  // as a frame kGaveUp. `boot` outlives this.
   SupervisorProcess(const Launch& launch, std::uint64_t seed, std::uint32_t number,
-                    std::uint64_t life, Frames disk);
+                    std::uint64_t life, Frames disk, Boot& boot);
   // Kills the programs, and waits until they are gone.
   ~SupervisorProcess();
   SupervisorProcess(const SupervisorProcess&) = delete;
@@ -75,14 +91,20 @@ class SupervisorProcess {
   Turn run(Instant now, WallTime wall, Duration elapsed, Frames inputs);
   // What the simulator does not know yet of the programs' files.
   Frames report_files();
+  // Before the programs are killed on a machine that keeps its power. Gives a kReset for each
+  // connection that does not end in order. No other call may follow but report_files().
+  Frames close_sockets();
 
  private:
   class CorePin;
 
   void spawn(const Launch& launch);
+  void boot_at(Instant now);
   Turn exchange(const Frames& frames);
 
   std::shared_ptr<CorePin> pin_;
+  Boot& boot_;
+  std::uint64_t seed_;
   Frames first_turn_;  // until it is sent
   pid_t pid_ = -1;
   int channel_ = -1;

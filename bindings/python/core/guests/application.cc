@@ -14,6 +14,7 @@
 #include "sim/run/application_host.h"
 #include "sim/run/run.h"
 #include "sim/systems/programs/program_disk.h"
+#include "sim/systems/programs/program_sockets.h"
 #include "sim/systems/programs/program_system.h"
 
 namespace synchrodb::python {
@@ -92,7 +93,7 @@ Recording run_application(const sim::Plan& plan, const py::function& step, const
 }
 
 py::list socket_changes(const HostLoan& loan) {
-  constexpr std::array kStates{"connecting", "open", "ended", "reset", "refused"};
+  constexpr std::array kStates{"connecting", "open", "ended", "reset", "refused", "timed-out"};
   py::list changes;
   for (const ApplicationHost::SocketChange& change : loan.get().take_socket_changes()) {
     changes.append(py::make_tuple(change.connection,
@@ -121,8 +122,7 @@ py::list accepted(const HostLoan& loan) {
 DiskLoan add_disk(const HostLoan& loan, std::uint32_t client) {
   ApplicationHost& host = loan.get();
   const auto disk = std::make_shared<sim::GuestDisk>(host.context(), host.endpoint_of(client),
-                                                     sim::Nemesis::nature_of_disks(host.plan()),
-                                                     [&host] { host.wake(); });
+                                                     host.plan(), [&host] { host.wake(); });
   host.keep(disk);
   return {disk};
 }
@@ -210,10 +210,18 @@ void bind_connections(HostClass& host) {
           "The same for another of the plan's machines.")
       .def(
           "listen",
-          [](Loan loan, std::uint32_t client, std::uint16_t port, bool listens) {
-            listens ? loan.get().listen(client, port) : loan.get().unlisten(client, port);
+          [](Loan loan, std::uint32_t client, std::uint16_t port, std::uint64_t backlog) {
+            backlog > 0 ? loan.get().listen(client, port, backlog)
+                        : loan.get().unlisten(client, port);
           },
-          py::arg("client"), py::arg("port"), py::arg("listens"), "Opens or closes a port.")
+          py::arg("client"), py::arg("port"), py::arg("backlog"),
+          "Opens a port at which so many connections may wait; 0 closes it.")
+      .def(
+          "note_accepted",
+          [](Loan loan, std::uint32_t client, std::uint16_t port) {
+            loan.get().context().sockets.note_accepted(loan.get().endpoint_of(client), port);
+          },
+          py::arg("client"), py::arg("port"), "One connection less waits at a port.")
       .def(
           "write",
           [](Loan loan, std::uint64_t connection, const py::bytes& data) {
@@ -232,12 +240,16 @@ void bind_connections(HostClass& host) {
           },
           py::arg("connection"), py::arg("resets") = false, "Closes a connection.")
       .def(
-          "set_keepalive",
-          [](Loan loan, std::uint64_t connection, std::uint32_t idle) {
-            loan.get().socket_of(connection).set_keepalive(seconds(idle));
+          "set_limits",
+          [](Loan loan, std::uint64_t connection, const std::string& limits) {
+            loan.get().socket_of(connection).set_limits(sim::parse_limits(limits));
           },
-          py::arg("connection"), py::arg("seconds"),
-          "The connection probes a machine of programs so long after it has lost power; 0: never.")
+          py::arg("connection"), py::arg("limits"),
+          "When a connection probes and gives up, as in the frame kLimits.")
+      .def(
+          "last_retransmission",
+          [](Loan loan) { return loan.get().context().sockets.last_retransmission().ns; },
+          "When all that connections have backed off from will have been sent again.")
       .def(
           "set_power",
           [](Loan loan, std::uint32_t client, bool is_on) { loan.get().set_power(client, is_on); },
@@ -245,6 +257,41 @@ void bind_connections(HostClass& host) {
       .def("accepted", &accepted, "Since the last call: (connection, client, port).")
       .def("socket_changes", &socket_changes,
            "Since the last call: (connection, state, bytes that have arrived).");
+}
+
+void bind_datagrams(HostClass& host) {
+  using Loan = const HostLoan&;
+  host.def(
+          "endpoint_of",
+          [](Loan loan, std::uint32_t client) { return loan.get().endpoint_of(client).value; },
+          py::arg("client"), "Its id on the network, where a node has its own id.")
+      .def(
+          "accept_datagrams",
+          [](Loan loan, std::uint32_t client) { loan.get().accept_datagrams(client); },
+          py::arg("client"), "Keeps what is sent to a machine, until it loses its power.")
+      .def(
+          "send_datagram",
+          [](Loan loan, std::uint32_t client, std::uint16_t port, std::uint64_t to,
+             std::uint16_t to_port, const std::optional<py::bytes>& data) {
+            sim::Sockets& sockets = loan.get().context().sockets;
+            if (!sockets.has_endpoint(NodeId{to})) refuse_value("to", "there is no such endpoint");
+            sockets.send_datagram(NodeId{to}, {loan.get().endpoint_of(client), port, to_port,
+                                               data.value_or(py::bytes()), !data});
+          },
+          py::arg("client"), py::arg("port"), py::arg("to"), py::arg("to_port"), py::arg("data"),
+          "Sends it to an endpoint. Without data it says that nothing is bound to `port`.")
+      .def(
+          "datagrams",
+          [](Loan loan) {
+            py::list all;
+            for (const auto& [client, each] : loan.get().take_datagrams()) {
+              all.append(
+                  py::make_tuple(client, each.to_port, each.from.value, each.from_port,
+                                 each.is_refusal ? py::object(py::none()) : py::bytes(each.bytes)));
+            }
+            return all;
+          },
+          "Since the last call: (client, port, the sender's endpoint, its port, data or None).");
 }
 
 void bind_nodes(HostClass& host) {
@@ -298,6 +345,7 @@ void bind_application(py::module_& module) {
                  "The side of a simulated world that hosts the plan's machines, during its run. A "
                  "`client` is a position among them.");
   bind_connections(host);
+  bind_datagrams(host);
   bind_nodes(host);
   bind_faults(host);
   host.def("add_disk", &add_disk, py::arg("client"), "A disk for one of the plan's machines.")

@@ -44,7 +44,13 @@ constexpr std::array kFrameNames{FrameName{Frame::Kind::kData, "data"},
                                  FrameName{Frame::Kind::kReset, "reset"},
                                  FrameName{Frame::Kind::kFull, "full"},
                                  FrameName{Frame::Kind::kDrained, "drained"},
-                                 FrameName{Frame::Kind::kKeepalive, "keepalive"}};
+                                 FrameName{Frame::Kind::kFlush, "flush"},
+                                 FrameName{Frame::Kind::kAccepted, "accepted"},
+                                 FrameName{Frame::Kind::kTimedOut, "timed-out"},
+                                 FrameName{Frame::Kind::kLimits, "limits"},
+                                 FrameName{Frame::Kind::kUdpPort, "udp-port"},
+                                 FrameName{Frame::Kind::kDatagram, "datagram"},
+                                 FrameName{Frame::Kind::kUnreachable, "unreachable"}};
 
 using PythonFrame = std::tuple<std::string, std::uint64_t, std::int64_t, std::string>;
 using PythonLog = std::pair<int, std::int64_t>;
@@ -103,11 +109,13 @@ Launch make_launch(std::string supervisor, std::vector<std::vector<std::string>>
 class SteppedMachine {
  public:
   SteppedMachine(const Launch& launch, std::uint64_t seed, std::uint16_t number,
-                 const std::optional<DiskLoan>& loan)
-      : disk_(loan.value_or(DiskLoan{}).disk) {
+                 const std::optional<DiskLoan>& loan, std::shared_ptr<sim::Boot> boot)
+      : boot_(boot != nullptr ? std::move(boot) : std::make_shared<sim::Boot>()),
+        disk_(loan.value_or(DiskLoan{}).disk) {
     const auto disk = disk_.lock();
     supervisor_.emplace(launch, seed, number, seed,
-                        disk ? disk->boot(launch.files) : sim::frames_of_files(launch.files));
+                        disk ? disk->boot(launch.files) : sim::frames_of_files(launch.files),
+                        *boot_);
   }
 
   py::tuple run(std::int64_t now, std::int64_t wall, const std::vector<PythonFrame>& inputs) {
@@ -147,15 +155,20 @@ class SteppedMachine {
   void write_back() {
     if (const auto disk = disk_.lock(); disk && supervisor_) disk->write_back(*supervisor_);
   }
+  py::list close_sockets() {
+    return from_frames(supervisor_ ? supervisor_->close_sockets() : sim::Frames{});
+  }
   py::bytes close(bool loses_power) {
     const auto disk = disk_.lock();
     const std::string losses = disk && supervisor_ ? disk->stop(*supervisor_, loses_power) : "";
     supervisor_.reset();
+    if (loses_power) boot_->lose_power();
     return losses;
   }
   std::uint64_t digest() const { return digest_; }
 
  private:
+  std::shared_ptr<sim::Boot> boot_;
   std::optional<sim::SupervisorProcess> supervisor_;
   std::weak_ptr<sim::GuestDisk> disk_;
   std::uint64_t digest_ = 0;
@@ -172,11 +185,17 @@ void bind_programs(py::module_& module) {
            py::arg("trace_since") = 0, py::arg("data_folder") = "",
            py::arg("opens_loopback") = false);
   const py::class_<DiskLoan> disk(module, "Disk", "A simulated disk, for the lives of a Machine.");
+  py::class_<sim::Boot, std::shared_ptr<sim::Boot>>(
+      module, "Boot", "What a kernel keeps between the lives of a Machine, until it loses power.")
+      .def(py::init());
+  module.attr("BEYOND_EXT4") = sim::kBeyondExt4;
   py::class_<SteppedMachine>(module, "Machine",
                              "Programs in virtual time, which the caller steps. Without a `disk` "
                              "of a run, its files end with it.")
-      .def(py::init<const Launch&, std::uint64_t, std::uint16_t, const std::optional<DiskLoan>&>(),
-           py::arg("launch"), py::arg("seed"), py::arg("number"), py::arg("disk") = py::none())
+      .def(py::init<const Launch&, std::uint64_t, std::uint16_t, const std::optional<DiskLoan>&,
+                    std::shared_ptr<sim::Boot>>(),
+           py::arg("launch"), py::arg("seed"), py::arg("number"), py::arg("disk") = py::none(),
+           py::arg("boot") = py::none())
       .def("run", &SteppedMachine::run, py::arg("now"), py::arg("wall"), py::arg("inputs"),
            "Runs until all threads wait, or for a short slice. Gives (outputs, now, deadline). "
            "Inputs and outputs are (kind, id, number, data), as in sim/systems/programs/frames.h.")
@@ -185,6 +204,8 @@ void bind_programs(py::module_& module) {
       .def("files", &SteppedMachine::files, "What is on its disk, as a Launch takes it.")
       .def("has_input", &SteppedMachine::has_input, "Whether its disk has answered a request.")
       .def("write_back", &SteppedMachine::write_back, "Makes all that is on its disk durable.")
+      .def("close_sockets", &SteppedMachine::close_sockets,
+           "Before a kill without a loss of power. Gives the resets that this sends, as outputs.")
       .def("close", &SteppedMachine::close, py::arg("loses_power") = false,
            "Kills the programs. Returns what a loss of power has taken from its disk, in words.");
   module.def("suits_programs", &sim::suits_programs, py::arg("action"),

@@ -246,6 +246,7 @@ class Driver:
         self._watchers.end_faults()
         self._machines.end_faults()
         yield from self._sleep(1)
+        yield from self._sleep(self._machines.host.last_retransmission() - self._now)
 
     def _heal(self) -> Iterator[int]:
         yield from self._end_faults()

@@ -10,7 +10,8 @@ from typing import Any
 
 from .. import _core
 from ..guests.programs import Entry, Program, as_entry, as_program, name_of, packed
-from ..hosting.hosts import HOST_NAME, machine_number
+from ..hosting.addresses import machine_number
+from ..hosting.hosts import HOST_NAME
 from ..hosting.prepared import prepared
 from ..hosting.processes import DataFolder, Files
 from ..hosting.supervised import environment_passed_on, launch_of

@@ -34,6 +34,7 @@ from . import programs
 from .app_servers import SystemServers
 from .base import NOT_REPEATED, Backend, Compared, Execution, State, TestSpec
 from .details import Details, evidence
+from .file_systems import weighed_for_ext4
 from .needs import need, of_watchers, with_arguments
 
 _FAULTS_OF_REDIS = ("those of Redis itself, such as a restart that forgets scripts and a failover "
@@ -182,6 +183,9 @@ class Application(Backend):
         finding, events, plan = outcome.finding, outcome.events, outcome.plan
         if self.confirms and finding.violated and outcome.is_supervised:
             finding = excused(finding, _how_another_differs(outcome, play)) or finding
+            finding = weighed_for_ext4(
+                finding, (each.text for each in events if each.kind == "notice"), plan,
+                lambda other: self._play(self.app, other).until_settled({}).finding.violated)
         findings = [finding, *play.remarks]
         stalled = failures.stalled_part(self.app, findings)
         if stalled is not None and not self._ends_without_faults(stalled, plan):

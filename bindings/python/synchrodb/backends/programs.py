@@ -38,6 +38,7 @@ from .base import (NOT_REPEATED, SAMPLE_EVERY, Backend, Execution, State, TestSp
                    settings_caveat)
 from .cluster_workload import CALL_TIMEOUT
 from .details import evidence
+from .file_systems import weighed_for_ext4
 from .needs import need, of_watchers
 from .phases import LATER, Phases
 from .scripted import RunRandom, Scripted
@@ -315,7 +316,16 @@ class Programs(OnSystem):
                     f"The first of two runs violated {found.violated}, and {difference}."
                     f"{evidence(done.details, other.details, lambda: self._play(plan).details)}\n"
                     f"{self.rules_of_repeating}."))]
+            else:
+                self._weigh_for_ext4(done, plan, found.violated)
         return done
+
+    def _weigh_for_ext4(self, done: Execution, plan: _core.Plan, violated: str) -> None:
+        losses = [each.text for each in done.details.machine_events if each.kind == "power-lost"]
+        index = [each.violated for each in done.findings].index(violated)
+        done.findings[index] = weighed_for_ext4(
+            done.findings[index], losses, plan,
+            lambda other: conclude(self._until_settled(other, {})[1].findings, plan.tolerated).violated)
 
     def _until_settled(self, plan: _core.Plan,
                        record: dict[str, Any]) -> tuple[_core.Plan, Execution]:

@@ -33,12 +33,12 @@ class Refusals:
     refusal that a program has survived does not explain its failure.
 
     >>> refusals = Refusals()
-    >>> refusals.add("call", "semget")
+    >>> refusals.add("call", "msgget")
     >>> refusals.weigh(Finding("violation", "node-exit")).verdict
     'unknown'
     >>> print(refusals.weigh(Finding("violation", "set", detail="1 is lost")).detail)
     1 is lost
-    the simulator refused: semget
+    the simulator refused: msgget
     >>> refusals.note_serving()
     >>> refusals.weigh(Finding("violation", "node-exit")).verdict
     'violation'
@@ -127,9 +127,7 @@ class Refusals:
             causes |= {what for _, what in self._open}
         elif not violated.startswith(("node-", "app-")):
             return causes
-        # Linux too loses a datagram if nobody waits for it.
         return (causes | self._fatal | self._names_of("silent")
-                | self._names_of("datagram") & self._names_of("udp-port")
                 | {each.what for each in self._all
                    if each.kind == "call" and (each.machine, each.what) not in self._served})
 

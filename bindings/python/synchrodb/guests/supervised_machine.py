@@ -19,9 +19,10 @@ class SupervisedMachine:
     calls shows its `name`."""
 
     def __init__(self, launch: _core.Launch, seed: int, number: int, name: str, refusals: Refusals,
-                 installed_files: dict[str, str], disk: _core.Disk | None = None) -> None:
+                 installed_files: dict[str, str], disk: _core.Disk | None = None,
+                 boot: _core.Boot | None = None) -> None:
         system_calls.name_machine(number, name)
-        self._machine = _core.Machine(launch, seed, number, disk)
+        self._machine = _core.Machine(launch, seed, number, disk, boot)
         self._number, self._refusals, self._installed_files = number, refusals, installed_files
         refusals.note_start(number)
         #: What its next turn takes.
@@ -60,6 +61,10 @@ class SupervisedMachine:
     def files(self) -> dict[str, tuple[bytes | None, int]]:
         """What a machine without a simulated disk holds in its place."""
         return self._machine.files()
+
+    def resets_at_kill(self) -> list[int]:
+        """The connections that a kill does not end in order. Only `close` may follow."""
+        return [connection for _, connection, _, _ in self._machine.close_sockets()]
 
     def close(self, loses_power: bool = False) -> str:
         """Kills all that still runs on it. Returns what a loss of power has taken, in words."""

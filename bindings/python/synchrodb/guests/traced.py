@@ -48,7 +48,7 @@ def launch(commands: Sequence[Sequence[Any]], *, environment: Mapping[str, str] 
     `files`: by path within `DISK`, the contents and the mode, or None to remove it. A folder's
     contents are None, and it must come before what it holds.
     `hosts`: addresses by name, besides `nN` and `node-N` for 127.1.0.N.
-    `nameserver`: the address at which programs ask for other names, by TCP. `directory` is
+    `nameserver`: the address at which programs ask for other names. `directory` is
     copy-on-write unless it is on the disk.
     `shared`: mount points in the user and mount namespace of the process `namespace_of`. Programs
     read and write them at the same paths.

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import ipaddress
 import re
 
 from .. import _core
 
 LOCAL = ("localhost", 6379)
 URL = f"redis://{LOCAL[0]}:{LOCAL[1]}"
+#: A machine's address is this plus its number.
+FIRST_ADDRESS = ipaddress.IPv4Address("127.1.0.0")
 _LOCAL_HOSTS = ("localhost", "127.0.0.1", "::1")
 _NODE = re.compile(r"(?:n|node-|127\.1\.0\.)([1-9]\d{0,8})")
 _LOGIN = re.compile(rb"(?i)\A(?:\*2\r\n\$4\r\nAUTH\r\n|\*3\r\n\$4\r\nAUTH\r\n\$\d+\r\n.*\r\n"
@@ -19,6 +22,11 @@ Address = tuple[str, int]
 def normalized(host: str, port: int) -> Address:
     """One spelling for the names of the local machine."""
     return "localhost" if host in _LOCAL_HOSTS else host.lower(), port
+
+
+def machine_number(index: int) -> int:
+    """The number that gives one of the plan's machines its address. Those of nodes are lower."""
+    return 257 + index
 
 
 def node_named(host: str) -> int | None:

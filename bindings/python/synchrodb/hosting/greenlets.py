@@ -35,6 +35,10 @@ class GreenletLife:
     def sync(self) -> None:
         """It has no disk."""
 
+    def resets_at_kill(self) -> list[int]:
+        """Its connections have no buffers in which input could lie unread."""
+        return []
+
     def end(self, loses_power: bool = False) -> str:
         """Kills it if it still runs."""
         self._child.end()

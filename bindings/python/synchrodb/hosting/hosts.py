@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import errno
 import functools
-import ipaddress
 import os
+import random
 import re
 from typing import Any
 
@@ -18,7 +19,7 @@ from ..guests.refusals import Refusals
 from ..guests.run_folder import RunFolder, run_folder
 from ..guests.supervised_machine import SupervisedMachine
 from ..verdict import Finding, excused
-from .addresses import URL
+from .addresses import FIRST_ADDRESS, URL, machine_number
 from .greenlets import GreenletLife
 from .processes import Life, Process
 from .supervised import SupervisedLife, launch_of
@@ -27,19 +28,13 @@ _SHARES_NO_FILES = "without an overlay, a process under the supervisor shares no
 HOST_NAME = re.compile(r"[a-zA-Z][\w-]*", re.ASCII)
 
 
-def machine_number(index: int) -> int:
-    """The number that gives one of the plan's machines its address. Those of nodes are lower."""
-    return 257 + index
-
-
 def addresses_of(plan: _core.Plan) -> dict[str, str]:
     """The addresses of the machines that may serve others, by their names as hosts.
 
     >>> addresses_of(_core.Plan(machines=[_core.PlannedMachine(name="DB", role="machine")]))
     {'db': '127.1.1.1'}
     """
-    first = ipaddress.IPv4Address("127.1.0.0")
-    return {each.name.lower(): str(first + machine_number(index))
+    return {each.name.lower(): str(FIRST_ADDRESS + machine_number(index))
             for index, each in enumerate(plan.machines)
             if each.role in ("service", "machine") and HOST_NAME.fullmatch(each.name)}
 
@@ -53,6 +48,8 @@ class Hosts(contextlib.ExitStack):
         self._addresses = addresses_of(plan)
         self._zygotes: dict[int, Zygote] = {}
         self._disks: dict[Process, _core.Disk] = {}
+        self._boots: dict[Process, _core.Boot] = collections.defaultdict(_core.Boot)
+        self._seed = plan.seed
         self._started = 0
         #: The numbers of the machines under the supervisor, by their names.
         self._supervised: dict[str, int] = {}
@@ -82,7 +79,8 @@ class Hosts(contextlib.ExitStack):
         child = Child(self._zygotes[id(guest)], guest, process.entry, url=URL, seed=seed,
                       run_folder=self.folder._asdict(), service=process.is_service,
                       number=machine_number(process.index) if process.is_agent else self._started,
-                      hostname=f"app{process.client}", is_agent=process.is_agent)
+                      hostname=f"app{process.client}", is_agent=process.is_agent,
+                      origin=0 if process.is_agent else self._origin_of_clock(process))
         return GreenletLife(child, guest.debug)
 
     def weigh(self, finding: Finding, failed: str, ending: dict[str, Any]) -> Finding:
@@ -97,6 +95,13 @@ class Hosts(contextlib.ExitStack):
             excuse = _SHARES_NO_FILES
         return self.refusals.weigh(excused(finding, excuse) or finding)
 
+    def _origin_of_clock(self, process: Process) -> int:
+        """The monotonic clock of a process on greenlets minus the run's, as under the supervisor."""
+        rng = random.Random(f"{self._seed} {process.index} {process.lost_power_at}")
+        if process.lost_power_at < 0:
+            return rng.randrange(1_000, 101_000) * 10**9
+        return rng.randrange(30, 90) * 10**9 - process.lost_power_at
+
     def _under_supervisor(self, process: Process, seed: int, host: _core.ApplicationHost) -> Life:
         traced.require()
         number = self._supervised[process.name] = machine_number(process.index)
@@ -108,6 +113,7 @@ class Hosts(contextlib.ExitStack):
         launch = launch_of(process.entry, process.guest.cpu_limit, {"REDIS_URL": URL}, self.folder,
                            data, self._addresses)
         machine = SupervisedMachine(launch, seed, number, process.name, self.refusals,
-                                    self.installed_files, self._disks.get(process))
+                                    self.installed_files, self._disks.get(process),
+                                    self._boots[process])
         self.callback(machine.close)
         return SupervisedLife(machine)

@@ -212,11 +212,12 @@ class HostedMachines:
         if loses_power:
             process.lost_power_at = self.now
             self.host.set_power(process.client, False)
+        resets = [] if process.life is None or loses_power else process.life.resets_at_kill()
         if process.life is not None and (losses := process.life.end(loses_power)):
             folder = os.path.basename(process.data.path) if process.data else "data"
             self.note("the loss of power takes " + losses.replace(" data/", f" {folder}/"),
                       process.name)
-        self.network.close_all(process, why)
+        self.network.close_all(process, why, resets)
         process.life, process.news, process.deadline, process.down_for = None, [], None, None
 
     # ---- What the plan did not know.
@@ -265,6 +266,7 @@ class HostedMachines:
             process.pauses.add(serial)
         elif action.fault in _CLOCKS:
             process.clock_offsets[serial] = parameter(action, "offset-ms") * 10**6
+            self._show_step(process)
         elif action.fault == "restart":
             process.down_for = parameter(action, "down-ms") * 10**6
             self.terminate(process)
@@ -280,10 +282,16 @@ class HostedMachines:
         return True
 
     def _relieve(self, process: Process, serial: int, action: _core.FaultAction) -> None:
-        process.clock_offsets.pop(serial, None)
+        if process.clock_offsets.pop(serial, None):
+            self._show_step(process)
         if serial in process.pauses:
             process.pauses.remove(serial)
             self._note_fault(f"the pause of {process.name} ends", process, action)
+
+    def _show_step(self, process: Process) -> None:
+        """A program may sleep until a time of day."""
+        if process.life is not None:
+            process.deadline = self.now
 
     def _note_fault(self, words: str, process: Process, action: _core.FaultAction) -> None:
         self.events.append(Event("fault", self.now, words, process.name,

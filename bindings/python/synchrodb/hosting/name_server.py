@@ -7,7 +7,7 @@ import struct
 
 from ..guests.python.names import address_of
 
-#: A machine asks here, by TCP.
+#: A machine asks here.
 NAME_SERVER = ("127.1.255.254", 53)
 _HEADER = 12
 _TYPE_A = b"\0\1"
@@ -21,21 +21,13 @@ class NameServer:
         #: By address.
         self.names: dict[str, str] = {}
 
-    def answer(self, received: bytearray) -> bytes:
-        r"""Takes the complete queries from the front of a connection's bytes, and answers them.
+    def answer(self, query: bytes) -> bytes:
+        r"""The datagram that answers another.
 
         >>> server, question = NameServer(), b"\5cache\0\0\1\0\1"
-        >>> list(server.answer(bytearray(b"\0\x17" + bytes(12) + question))[-4:]), server.names
+        >>> list(server.answer(bytes(12) + question)[-4:]), server.names
         ([127, 15, 107, 231], {'127.15.107.231': 'cache'})
         """
-        answers = b""
-        while len(received) >= (end := 2 + int.from_bytes(received[:2], "big")):
-            answer = self._answer(bytes(received[2:end]))
-            answers += len(answer).to_bytes(2, "big") + answer
-            del received[:end]
-        return answers
-
-    def _answer(self, query: bytes) -> bytes:
         labels, at = [], _HEADER
         while at < len(query) and query[at]:
             labels.append(query[at + 1:at + 1 + query[at]].decode(errors="replace"))

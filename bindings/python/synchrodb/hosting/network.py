@@ -7,7 +7,7 @@ network carries the bytes, with its latency and its faults.
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from dataclasses import dataclass
 from typing import Any, Protocol
 
@@ -18,6 +18,7 @@ from ..traffic.event import Event
 from ..traffic.log import TrafficLog
 from ..traffic.resp import ConnectionLog
 from .addresses import Address, as_default_user, node_named
+from .datagrams import Datagrams
 from .directory import Directory
 from .processes import Process
 from .tape import Tape
@@ -25,7 +26,7 @@ from .tape import Tape
 #: A connection has no flow control, so what a server sends an agent unasked has a limit.
 MAX_UNASKED_BYTES = 64 << 20
 _BROKEN = "its connection broke; it may have run"
-_ENDS = ("ended", "reset", "refused")
+_ENDS = ("ended", "reset", "refused", "timed-out")
 _GAVE_UP = "the program gave up waiting; it may have run"
 #: A test that dials a lower port, such as 1, wants to see its client fail.
 _FIRST_USER_PORT = 1024
@@ -81,8 +82,14 @@ class _Connection:
     is_new: bool = True
     #: Whether its process sends no more, and waits for the last replies.
     is_ending: bool = False
-    keepalive_seconds: int = 0
+    #: As `ApplicationHost.set_limits` takes them; empty: those of Linux.
+    limits: bytes = b""
     unasked_bytes: int = 0
+
+    @property
+    def keeps_alive(self) -> bool:
+        """Whether it probes a silent server."""
+        return self.limits[:2] not in (b"", b"0 ")
 
     @property
     def is_waiting(self) -> bool:
@@ -118,6 +125,8 @@ class Network:
         self.flooder: tuple[int, int] | None = None
         self._nodes, self._events, self._passwords = nodes, events, passwords
         self._on_dial = on_dial
+        self._datagrams = Datagrams(self.directory, plan.nodes if nodes.are_supervised else 0)
+        self.bind_datagrams, self.send_datagram = self._datagrams.bind, self._datagrams.send
         self._host: Any = None
         self._now = 0
         self._connections: dict[Process, dict[int, _Connection]] = {}
@@ -128,7 +137,8 @@ class Network:
 
     def step(self, host: _core.ApplicationHost, now: int) -> None:
         """Passes on what has arrived."""
-        self._host, self._now = host, now
+        self._host, self._now, self._datagrams.host = host, now, host
+        self._datagrams.deliver()
         for socket, client, port in host.accepted() if self._listeners else ():
             self._accept(socket, self._listeners[client, port], port)
         for socket, state, data in host.socket_changes():
@@ -144,7 +154,7 @@ class Network:
     def delivered(self, process: Process, number: int, state: str, data: bytes) -> None:
         """News has reached a process."""
         connection = self._connections.get(process, {}).get(number)
-        if connection is None or state in ("signal", "accepted"):
+        if connection is None or state in ("signal", "accepted", "datagram", "unreachable"):
             return
         if data and connection.socket and not (connection.node or process.is_agent):
             self.exchanges += process.role != "machine"
@@ -172,7 +182,7 @@ class Network:
         return None
 
     def _is_dead(self, connection: _Connection) -> bool:
-        if connection.keepalive_seconds:
+        if connection.keeps_alive:
             return False
         if connection.server is not None:
             return connection.server.lost_power_at >= connection.active_at
@@ -215,9 +225,9 @@ class Network:
             if process.role != "machine":
                 self.unserved.setdefault(address, (process, thread, site))
 
-    def listen(self, process: Process, port: int) -> None:
+    def listen(self, process: Process, port: int, backlog: int) -> None:
         """Takes the connections to a port, also those that have waited for it."""
-        self._set_listening(process, port, True)
+        self._set_listening(process, port, backlog)
         for address in list(self.unserved):
             if self.directory.server_at(address, int) is process:
                 del self.unserved[address]
@@ -227,9 +237,13 @@ class Network:
                 if each.is_waiting and self.directory.server_at(each.address, int) is process:
                     self._dial_machine(each, process)
 
+    def accepted(self, process: Process, port: int) -> None:
+        """Has taken a connection from the backlog of a port."""
+        self._host.note_accepted(process.client, port)
+
     def unlisten(self, process: Process, port: int) -> None:
         """Closes a port."""
-        self._set_listening(process, port, False)
+        self._set_listening(process, port, 0)
 
     def write(self, process: Process, number: int, data: bytes, thread: str = "",
               site: Frame | None = None, library: Frame | None = None) -> None:
@@ -267,13 +281,13 @@ class Network:
             self.close(process, number)
             _tell(connection, "ended")
 
-    def keep_alive(self, process: Process, number: int, seconds: int) -> None:
-        """Has a connection probe its server after so long a silence; 0: never."""
+    def set_limits(self, process: Process, number: int, limits: bytes) -> None:
+        """Says when a connection probes its peer, and when it gives up."""
         connection = self._connections.get(process, {}).get(number)
         if connection is not None:
-            connection.keepalive_seconds = seconds
+            connection.limits = limits
             if connection.socket is not None:
-                self._host.set_keepalive(connection.socket, seconds)
+                self._host.set_limits(connection.socket, limits)
 
     def close(self, process: Process, number: int, why: str = _GAVE_UP,
               resets: bool = False) -> None:
@@ -295,20 +309,20 @@ class Network:
         """Closes a connection, and the other end gets an error."""
         self.close(process, number, resets=True)
 
-    def close_all(self, process: Process, why: str) -> None:
-        """A process has ended."""
+    def close_all(self, process: Process, why: str, resets: Container[int] = ()) -> None:
+        """A process has ended. `resets`: the connections that do not end in order."""
         for number, connection in list(self._connections.get(process, {}).items()):
             connection.is_ending = True
-            self.close(process, number, why)
+            self.close(process, number, why, number in resets)
         for port in sorted(self.directory.ports_of(process)):
-            self._set_listening(process, port, False)
+            self._set_listening(process, port, 0)
 
     # ---- The other end.
 
-    def _set_listening(self, process: Process, port: int, listens: bool) -> None:
-        self.directory.note_listening(process, port, listens)
+    def _set_listening(self, process: Process, port: int, backlog: int) -> None:
+        self.directory.note_listening(process, port, backlog > 0)
         self._listeners[process.client, port] = process
-        self._host.listen(process.client, port, listens)
+        self._host.listen(process.client, port, backlog)
 
     def _recognize(self, connection: _Connection, data: bytes) -> None:
         address = connection.address
@@ -362,8 +376,8 @@ class Network:
     def _attach(self, connection: _Connection, socket: int) -> None:
         connection.socket, connection.active_at = socket, self._now
         self._by_socket[socket] = connection
-        if connection.keepalive_seconds:
-            self._host.set_keepalive(socket, connection.keepalive_seconds)
+        if connection.limits:
+            self._host.set_limits(socket, connection.limits)
 
     def _accept(self, socket: int, listener: Process, port: int) -> None:
         connection = _Connection(listener, next(self._accepted), ("", port))

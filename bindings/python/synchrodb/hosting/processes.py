@@ -7,7 +7,7 @@ from typing import Any, NamedTuple, Protocol
 from ..guests.programs import Guest
 
 #: The number of a connection, its state and the bytes that have arrived; or a signal's number and
-#: the state "signal".
+#: the state "signal"; or a port, "datagram" or "unreachable", and what `datagrams.packed` gives.
 News = tuple[int, str, bytes]
 #: What a process has done, when it next wants to run, and how it has ended.
 Step = tuple[list[Any], int | None, dict[str, Any] | None]
@@ -33,6 +33,9 @@ class Life(Protocol):
 
     def sync(self) -> None:
         """Makes all that it has written to its disk durable."""
+
+    def resets_at_kill(self) -> list[int]:
+        """The connections that a kill does not end in order. Only `end` may follow."""
 
     def end(self, loses_power: bool = False) -> str:
         """Kills it if it still runs. Returns what a loss of power has taken, in words."""

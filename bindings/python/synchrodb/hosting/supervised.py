@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import collections
+import ipaddress
 import marshal
 import os
 import re
@@ -19,6 +20,7 @@ from ..guests.python.native import watch
 from ..guests.run_folder import RunFolder
 from ..guests.supervised_machine import SupervisedMachine
 from ..traffic.event import EPOCH_NS
+from . import datagrams
 from .name_server import NAME_SERVER, NameServer
 from .processes import DataFolder, Files, News, Step
 
@@ -32,7 +34,7 @@ _NOT_PASSED_ON = re.compile(
     r"(SSH|XDG|DBUS|TMUX|PYTEST_CURRENT|PYTEST_XDIST).*|.*_PROXY|LD_PRELOAD")
 #: Signals that the supervisor may have caused itself.
 _CRASHES = (signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGSYS, signal.SIGKILL)
-_STATES = {"ended": "end", "reset": "reset", "refused": "refused"}
+_STATES = {"ended": "end", "reset": "reset", "refused": "refused", "timed-out": "timed-out"}
 
 
 def environment_passed_on() -> dict[str, str]:
@@ -73,8 +75,6 @@ class SupervisedLife:
         self.busy_until = 0
         self._machine = machine
         self._name_server = NameServer()
-        #: By connection to the name server, what has arrived of its next query.
-        self._queries: dict[int, bytearray] = {}
         self._connected: set[int] = set()
         self._unfinished_lines = {1: b"", 2: b""}
         self._last_lines: collections.deque[tuple[int, str]] = collections.deque(maxlen=_LAST_LINES)
@@ -106,6 +106,10 @@ class SupervisedLife:
         """Makes all that it has written to its disk durable."""
         self._machine.write_back()
 
+    def resets_at_kill(self) -> list[int]:
+        """The connections that a kill does not end in order. Only `end` may follow."""
+        return self._machine.resets_at_kill()
+
     def end(self, loses_power: bool = False) -> str:
         """Kills it if it still runs. Returns what a loss of power has taken, in words."""
         return self._machine.close(loses_power)
@@ -113,11 +117,14 @@ class SupervisedLife:
     def _take(self, number: int, state: str, data: bytes) -> None:
         if state == "signal":
             self._machine.inputs.append(("signal", 0, number, b""))
+        elif state in ("datagram", "unreachable"):
+            address, port, data = datagrams.unpacked(data)
+            self._machine.inputs.append((state, number, address << 16 | port, data))
         elif state == "accepted":
             self._connected.add(number)
             self._machine.inputs.append(("incoming", number, int(data), b"127.0.0.1"))
         elif state != "connecting":
-            if state != "refused" and number not in self._connected:
+            if state not in ("refused", "timed-out") and number not in self._connected:
                 self._connected.add(number)
                 self._machine.inputs.append(("connected", number, 0, b""))
             self._machine.inputs += [("data", number, 0, data)] if data else []
@@ -134,26 +141,36 @@ class SupervisedLife:
             self._ending = {"kind": "gave-up", "why": data.decode(errors="replace")}
         elif kind == "listen":
             self._machine.note_serving()
-            self._actions.append(("listen", number))
-        elif kind == "unlisten":
-            self._actions.append(("unlisten", number))
+            self._actions.append(("listen", number, subject))
+        elif kind in ("unlisten", "accepted"):
+            self._actions.append((kind, number))
+        elif kind == "udp-port":
+            self._actions.append(("bind_datagrams", subject))
+        elif kind in ("datagram", "unreachable"):
+            self._on_datagram(subject, number >> 16, number & 0xFFFF,
+                              data if kind == "datagram" else None)
         else:
             self._on_connection(kind, subject, number, data)
 
+    def _on_datagram(self, port: int, address: int, to_port: int, data: bytes | None) -> None:
+        host = str(ipaddress.IPv4Address(address))
+        if (host, to_port) != NAME_SERVER:
+            self._actions.append(("send_datagram", port, self._name_server.names.get(host, host),
+                                  address, to_port, data))
+        elif data is not None:
+            self._take(port, "datagram",
+                       datagrams.packed(address, to_port, self._name_server.answer(data)))
+
     def _on_connection(self, kind: str, connection: int, number: int, data: bytes) -> None:
-        if kind == "dial" and (data.decode(), number) == NAME_SERVER:
-            self._queries[connection] = bytearray()
-            self._take(connection, "open", b"")
-        elif kind == "dial":
+        if kind == "dial":
             host = self._name_server.names.get(data.decode(), data.decode())
             self._actions.append(("open", connection, host, number))
-        elif kind == "data" and connection in self._queries:
-            self._queries[connection] += data
-            self._take(connection, "open", self._name_server.answer(self._queries[connection]))
         elif kind == "data":
             self._actions.append(("write", connection, data))
-        elif kind == "keepalive":
-            self._actions.append(("keep_alive", connection, number))
+        elif kind == "limits":
+            self._actions.append(("set_limits", connection, data))
+        elif kind == "flush":  # the network takes all that it is given
+            self._machine.inputs.append(("drained", connection, 0, b""))
         elif kind in ("end", "close", "reset"):
             self._actions.append((kind, connection))
 

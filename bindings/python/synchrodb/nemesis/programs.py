@@ -65,7 +65,7 @@ _BACKGROUND: dict[str, _Draw] = {
     "bimodal-delay": _fault("all", lasting=(3, 30), slow_us=(100_000, 1_000_000)),
     "link-bias": _fault("all", lasting=(3, 30), max_us=(10_000, 200_000)),
     "loss": _fault("all", "random", lasting=(3, 30), ppm=(10_000, 100_000, 300_000)),
-    "reordering": _fault("all", lasting=(3, 30)),
+    "reordering": _fault("all", lasting=(3, 30)), "duplication": _fault("all", lasting=(3, 30)),
     "bandwidth": _fault("all", "random", lasting=(3, 30), bytes_per_second=(20_000, 200_000)),
     "connection-reset": _fault("all", *_ONE, lasting=(0.1, 5), peers=(0, 1, 1)),
     "connection-stall": _fault("all", lasting=(1, 10), stall_ms=(300, 3_000, 8_000)),
@@ -82,9 +82,9 @@ _BACKGROUND: dict[str, _Draw] = {
 }
 #: What a loss of power does to the disk, throughout the run.
 _CRASH_MODEL = ("lost-writes", "torn-write", "lost-rename")
-#: Most servers do not claim to survive the first two, and the simulator counts a stopped clock as
-#: beyond the budget.
-_ONLY_BY_NAME = ("bit-rot", "misdirected-write", "pause-clock-stopped")
+#: Most servers do not claim to survive the first two, the simulator counts a stopped clock as
+#: beyond the budget, and only datagrams are duplicated.
+_ONLY_BY_NAME = ("bit-rot", "misdirected-write", "pause-clock-stopped", "duplication")
 
 
 def swarm_for_programs(families: Sequence[str], beyond_budget: bool, setting: Setting,

@@ -204,6 +204,10 @@ class SimulatedServers:
         for node in self.cluster.nodes.values():
             if node.id in self.cluster.stopped or not node.process.lives:
                 self.operate(node.id, "start", {})
+        # A node that a partition has cut off hears nothing new until its peers retransmit.
+        if (silence := self._host.last_retransmission() - self._now) > 0:
+            self._hosted.after(silence, self.await_recovery)
+            return
         self.health.begin_recovery()
         self._survey(self._now + round(self.cluster.timeout * SECOND))
 

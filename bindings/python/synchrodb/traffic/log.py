@@ -27,7 +27,7 @@ _UNDECIDED = re.compile(rb"(?s)\*|[A-Z-]{1,20}(?: \S{0,1000}(?: [HTP/1]{0,6})?)?
 _MAX_PIECE = 32_768
 _LONG_IDLE_NS = 100_000_000
 _BREAKS = {"ended": "{} closed the connection", "reset": "a reset broke the connection to {}",
-           "refused": "{} refused the connection"}
+           "refused": "{} refused the connection", "timed-out": "the connection to {} timed out"}
 
 
 def _http_decoder(exchange: Exchange) -> HttpDecoder:
@@ -111,8 +111,8 @@ class TrafficLog:
         return 0 if self._active_at is None else now - self._active_at
 
     def broke(self, now: int, how: str, is_expected: bool = False) -> None:
-        """The other end has `"ended"`, `"reset"` or `"refused"` the connection. `is_expected`: the
-        process had ended its own side."""
+        """The other end has `"ended"`, `"reset"` or `"refused"` the connection, or it has
+        `"timed-out"`. `is_expected`: the process had ended its own side."""
         if self._has_ended:
             return
         exchange, is_awaited = self._exchange, self.owes_replies
@@ -123,7 +123,7 @@ class TrafficLog:
         self.ended(now, words + "; it may have run" * (how != "refused"))
         # Many servers close a connection right after their reply.
         if not (is_awaited or is_expected) and (how != "ended" or idle >= _LONG_IDLE_NS):
-            exchange.tell(words, "notice" if how == "reset" else "connection").peer = ""
+            exchange.tell(words, "connection" if how in ("ended", "refused") else "notice").peer = ""
 
     def ended(self, now: int, why: str) -> None:
         """No more replies come. Open requests get `why` as their note."""

@@ -14,6 +14,8 @@
 #include <format>
 #include <map>
 
+#include "sim/systems/programs/supervisor/network/endpoint.h"
+
 namespace synchrodb::supervisor {
 namespace {
 
@@ -39,14 +41,18 @@ std::map<long, std::string_view> make_signatures() {
       {"", {SYS_getpid, SYS_gettid, SYS_getppid, SYS_getpgrp, SYS_setsid, SYS_getuid, SYS_geteuid,
             SYS_getgid, SYS_getegid, SYS_fork, SYS_vfork, SYS_pause, SYS_sched_yield, SYS_sync,
             SYS_rt_sigreturn}},
-      {"d", {SYS_close, SYS_dup, SYS_fsync, SYS_fdatasync, SYS_syncfs, SYS_fchdir, SYS_exit,
+      {"d", {SYS_close, SYS_pidfd_open, SYS_io_setup, SYS_dup, SYS_fsync, SYS_fdatasync, SYS_syncfs, SYS_fchdir, SYS_exit,
              SYS_exit_group, SYS_alarm, SYS_getpgid, SYS_getsid, SYS_getsockname, SYS_getpeername,
              SYS_accept, SYS_fstatfs, SYS_clock_gettime, SYS_setitimer, SYS_timer_create,
              SYS_timer_settime, SYS_timerfd_create, SYS_timerfd_settime, SYS_signalfd4,
              SYS_select, SYS_pselect6, SYS_rt_sigprocmask, SYS_prctl, SYS_getrusage}},
       {"dd", {SYS_dup2, SYS_listen, SYS_shutdown, SYS_flock, SYS_setpgid, SYS_fcntl, SYS_shmctl,
               SYS_prlimit64, SYS_waitid, SYS_close_range}},
-      {"ddd", {SYS_dup3, SYS_epoll_ctl, SYS_getsockopt, SYS_setsockopt}},
+      {"d_d", {SYS_semop, SYS_semtimedop}},
+      {"d_dx", {SYS_sendmmsg, SYS_recvmmsg}},
+      {"d_d_lx", {SYS_splice, SYS_copy_file_range}},
+      {"xl", {SYS_io_submit, SYS_io_getevents}},
+      {"ddd", {SYS_semctl, SYS_semget, SYS_dup3, SYS_epoll_ctl, SYS_getsockopt, SYS_setsockopt}},
       {"dxd", {SYS_socket, SYS_socketpair}},
       {"dx", {SYS_ioctl, SYS_eventfd2, SYS_shmat}},
       {"d__x", {SYS_accept4}},
@@ -57,6 +63,7 @@ std::map<long, std::string_view> make_signatures() {
       {"dBlx", {SYS_recvfrom, SYS_sendto}},
       {"dVd", {SYS_readv, SYS_writev}},
       {"dVdl", {SYS_preadv, SYS_pwritev}},
+      {"dVdl_x", {SYS_preadv2, SYS_pwritev2}},
       {"dMx", {SYS_recvmsg, SYS_sendmsg}},
       {"dd_l", {SYS_sendfile}},
       {"Bl", {SYS_getrandom, SYS_getcwd}},
@@ -100,7 +107,7 @@ std::map<long, std::string_view> make_signatures() {
       {"dxt", {SYS_clock_nanosleep}},
       {"dWx", {SYS_wait4}},
       {"s", {SYS_rt_sigaction}},
-      {"ds", {SYS_kill, SYS_tkill, SYS_rt_sigqueueinfo}},
+      {"ds", {SYS_kill, SYS_pidfd_send_signal, SYS_tkill, SYS_rt_sigqueueinfo}},
       {"dds", {SYS_tgkill, SYS_rt_tgsigqueueinfo}}};
   // clang-format on
   std::map<long, std::string_view> signatures;
@@ -129,10 +136,13 @@ std::string quoted_path(std::string_view path) {
 
 std::string describe_socket_address(const Thread& thread, Address address, socklen_t size) {
   const auto family = thread.get<sa_family_t>(address);
-  if (family == AF_INET) {
-    const auto internet = thread.get<sockaddr_in>(address);
-    return std::format("{}:{}", sim::format_address(ntohl(internet.sin_addr.s_addr)),
-                       ntohs(internet.sin_port));
+  if (family == AF_INET || family == AF_INET6) {
+    const std::optional<Endpoint> endpoint = read_endpoint(thread, address, size, family);
+    if (!endpoint) return "an IPv6 address";
+    const std::string host = !endpoint->is_v6         ? sim::format_address(endpoint->address)
+                             : endpoint->address == 0 ? "[::]"
+                                                      : "[::1]";
+    return std::format("{}:{}", host, endpoint->port);
   }
   if (family != AF_UNIX || size <= sizeof family) return std::format("family {}", family);
   const std::string name =

@@ -6,6 +6,8 @@
 // error that Linux would not give, it records that (refusals.h).
 #pragma once
 
+#include <initializer_list>
+
 #include "sim/systems/programs/supervisor/thread.h"
 
 namespace synchrodb::supervisor {
@@ -19,37 +21,42 @@ bool install_filter(bool traced);
 // One attempt at the call at which the thread stands.
 Attempt attempt_call(Machine& machine, Thread& thread);
 
+// Makes these calls, which pass otherwise, stop in the thread's process and its later children. It
+// executes a call if that is news, and then gives true.
+bool stop_at(Thread& thread, std::initializer_list<long> calls);
+
 // ---- The handlers. Each takes the calls that calls.cc lists for it.
 using Handler = Attempt(Machine& machine, Thread& thread);
 
 // handlers/transfer_calls.cc
-Handler read_call, write_call, sendfile_call, copy_call, flagged_transfer_call, getrandom_call;
-// For a blocking socket or pipe that is not ready, with the socket's own timeout.
-Attempt wait_for_file(const Machine& machine, Thread& thread, Fd file, short events);
-
+Handler read_call, write_call, getrandom_call;
+// handlers/message_calls.cc
+Handler many_messages_call;
+// handlers/copy_calls.cc
+Handler copy_call;
+// handlers/aio_calls.cc
+Handler aio_setup_call, aio_destroy_call, aio_submit_call, aio_cancel_call, aio_events_call;
 // handlers/waiting_calls.cc
-Handler epoll_call, poll_call, select_call, sleep_call, yield_call, futex_call, flock_call,
-    record_lock_call;
+Handler epoll_call, poll_call, select_call, sleep_call, yield_call;
+// handlers/lock_calls.cc
+Handler futex_call, flock_call, record_lock_call, semop_call, semctl_call;
 void wake_if_futex_changed(Thread& thread);
-
 // handlers/process_calls.cc
-Handler exit_call, exec_call, wait_call, kill_call, pause_call, sigtimedwait_call, signalfd_call,
-    sigaction_call;
-
+Handler exit_call, exec_call, wait_call;
+// handlers/signal_calls.cc
+Handler kill_call, pause_call, sigtimedwait_call, signalfd_call, sigaction_call, fcntl_call;
 // handlers/socket_calls.cc
 Handler socket_call, bind_call, listen_call, connect_call, accept_call, name_call, shutdown_call,
-    getsockopt_call, setsockopt_call;
-// Throws CallError if a Unix socket's address leads out of the machine.
-void check_unix_address(Machine& machine, const Thread& thread, Address address,
-                        std::uint64_t size);
-
+    close_call;
+// handlers/option_calls.cc
+Handler getsockopt_call, setsockopt_call, ioctl_call;
 // handlers/file_calls.cc
-Handler open_call, stat_call, create_call, rename_call, remove_call, chmod_call, resize_call,
-    sync_call, map_call, protect_call, utime_call, xattr_call;
-// For a sync of the call's first argument, a file that is not on the simulated disk.
-void record_sync_elsewhere(Machine& machine, const Thread& thread, const struct stat& file);
-
+Handler open_call, create_call, rename_call, remove_call, chmod_call;
+// handlers/disk_calls.cc
+Handler resize_call, allocate_call, sync_call, msync_call, map_call, protect_call, statfs_call;
+// handlers/status_calls.cc
+Handler stat_call, access_call, readlink_call, list_call, utime_call, xattr_call;
 // handlers/hardware_calls.cc
-Handler clock_call, adjtime_call, hardware_call;
+Handler clock_call, adjtime_call, hardware_call, scheduling_call;
 
 }  // namespace synchrodb::supervisor

@@ -24,9 +24,9 @@ class Clock {
 
   Nanoseconds now() const { return page_->now; }
   Nanoseconds wall() const { return page_->now + page_->wall_offset; }
-  Nanoseconds read(clockid_t clock) const { return is_wall(clock) ? wall() : now(); }
   static bool is_wall(clockid_t clock) {
-    return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;
+    return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ||
+           clock == CLOCK_REALTIME_ALARM || clock == CLOCK_TAI;
   }
 
   // `wall` is the time of day at `now`. The monotonic clock never goes back.
@@ -35,6 +35,12 @@ class Clock {
     page_->now = std::max(page_->now, now);
     page_->end_of_slice = page_->now + slice;
   }
+  // Before a thread runs: what it and its process have used so far.
+  void set_cpu_times(Nanoseconds thread, Nanoseconds process) {
+    page_->thread_idle = page_->now - thread;
+    page_->process_idle = page_->now - process;
+  }
+  Nanoseconds wall_offset() const { return page_->wall_offset; }
   void advance(Nanoseconds by) { page_->now += by; }
   bool slice_is_over() const { return page_->now >= page_->end_of_slice; }
 

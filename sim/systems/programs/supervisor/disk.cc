@@ -3,7 +3,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <limits>
 
 namespace synchrodb::supervisor {
 namespace {
@@ -33,26 +35,28 @@ void create_file(const std::string& path, mode_t mode, const std::string& target
 
 }  // namespace
 
-Disk::Disk(dev_t device, std::optional<FileId> first_unused, const Clock& clock,
-           Processes& processes, Frames& outbox)
-    : device_(device),
-      next_id_(first_unused.value_or(0)),
-      clock_(clock),
-      processes_(processes),
-      outbox_(outbox) {}
+Disk::Disk(dev_t device, std::optional<FileId> first_unused, const Clock& clock, Frames& outbox)
+    : device_(device), next_id_(first_unused.value_or(0)), clock_(clock), outbox_(outbox) {}
 
 void Disk::restore(const Frames& frames) {
   std::map<FileId, std::string> paths{{sim::kRootFolder, std::string(sim::kDiskPath)}};
+  const auto inode_of = [&](FileId id) {
+    return Inode(device_, status_of_link(paths.at(id)).st_ino);
+  };
   Fd contents;  // of the file that was created last
   for (const Frame& frame : frames) {
     if (frame.kind == Frame::Kind::kStored) write_at(contents, frame.data, frame.number);
     if (frame.kind == Frame::Kind::kTruncated) {
       must(::ftruncate(contents.get(), frame.number), "ftruncate");
     }
-    if (frame.kind == Frame::Kind::kChangedAt) changed_at_[frame.id] = frame.number;
-    if (frame.kind != Frame::Kind::kCreate) continue;
-    const std::size_t slash = frame.data.find('/');
+    if (frame.kind == Frame::Kind::kChangedAt) times_[inode_of(frame.id)].changed = frame.number;
+    if (frame.kind != Frame::Kind::kCreate && frame.kind != Frame::Kind::kAttribute) continue;
     const std::size_t end = frame.data.find('\0');
+    if (frame.kind == Frame::Kind::kAttribute) {
+      attributes_[inode_of(frame.id)][frame.data.substr(0, end)] = frame.data.substr(end + 1);
+      continue;
+    }
+    const std::size_t slash = frame.data.find('/');
     const std::string path =
         paths.at(std::stoull(frame.data)) + frame.data.substr(slash, end - slash);
     const auto mode = static_cast<mode_t>(frame.number);
@@ -64,7 +68,11 @@ void Disk::restore(const Frames& frames) {
     if (S_ISREG(mode)) contents = Fd(must(::open(path.c_str(), O_WRONLY | O_CLOEXEC), path));
   }
   if (!simulated()) return;
-  for (const auto& [id, path] : paths) ids_[status_of_link(path).st_ino] = id;
+  for (const auto& [id, path] : paths) {
+    const struct stat file = status_of_link(path);
+    ids_[file.st_ino] = id;
+    if (S_ISDIR(file.st_mode)) folders_[id] = file.st_ino;
+  }
 }
 
 Disk::FileId Disk::id_of(const struct stat& file) const {
@@ -72,83 +80,103 @@ Disk::FileId Disk::id_of(const struct stat& file) const {
   return found == ids_.end() ? 0 : found->second;
 }
 
-std::optional<Nanoseconds> Disk::changed_at(const struct stat& file) const {
-  const auto other = others_changed_at_.find({file.st_dev, file.st_ino});
-  if (other != others_changed_at_.end()) return other->second;
-  const auto found = changed_at_.find(id_of(file));
-  return found == changed_at_.end() ? std::nullopt : std::optional(found->second);
-}
+// ---- What the simulator decides on.
 
-// ---- Calls that the simulator decides on.
-
-Attempt Disk::wait_until_free(Thread& thread) {
-  waiting_.push_back(thread.id());
-  return thread.wait_until({});
-}
-
-Attempt Disk::ask(Thread& thread, Frame frame) {
-  frame.token = static_cast<std::uint64_t>(thread.id());
+void Disk::ask(Frame frame, std::function<void(const Frame&)> on_answer) {
+  frame.token = ++last_token_;
+  asked_[frame.token] = std::move(on_answer);
   outbox_.push_back(std::move(frame));
-  thread.call->asked_disk = true;
-  return thread.wait_until({});
 }
 
-Attempt Disk::await_result(Thread& thread) {
-  const std::optional<long> result = thread.call->disk_result;
-  return result ? thread.answer(*result) : thread.wait_until({});
-}
-
-Attempt Disk::write(Thread& thread, Fd file, std::int64_t offset, std::string bytes,
-                    bool moves_offset) {
-  const bool synced = (file.flags() & O_DSYNC) != 0;
-  const Frame frame{synced ? Frame::Kind::kSyncedWrite : Frame::Kind::kWrite, id_of(file.status()),
-                    offset, std::move(bytes), static_cast<std::uint64_t>(thread.id())};
-  change_ = Change{std::move(file), frame, moves_offset};
-  return ask(thread, frame);
-}
-
-Attempt Disk::resize(Thread& thread, Fd file, std::int64_t size) {
-  const Frame frame{Frame::Kind::kResize, id_of(file.status()), size, "",
-                    static_cast<std::uint64_t>(thread.id())};
-  change_ = Change{std::move(file), frame, false};
-  return ask(thread, frame);
-}
-
-Attempt Disk::sync(Thread& thread, FileId file) {
-  report_mapped_writes(file);
-  return ask(thread, {Frame::Kind::kSync, file});
-}
-
-// The change is made even if its thread has died, since the simulator has it.
 void Disk::on_done(const Frame& frame) {
-  long result = -frame.number;
-  if (change_ && change_->frame.token == frame.token) {
-    if (result == 0) result = apply(*change_);
-    change_.reset();
-    for (const pid_t id : std::exchange(waiting_, {})) {
-      if (Thread* thread = processes_.find_thread(id)) thread->wake();
-    }
-  }
-  if (Thread* thread = processes_.find_thread(static_cast<pid_t>(frame.token))) {
-    thread->call->disk_result = result;
-    thread->wake();
-  }
+  asked_.extract(frame.token).mapped()(frame);
 }
 
-long Disk::apply(const Change& change) {
+void Disk::write(FileWrite write, Done done) {
+  const Frame::Kind kind = (write.flags & O_SYNC) == O_SYNC ? Frame::Kind::kSyncedWrite
+                           : (write.flags & O_DSYNC) != 0   ? Frame::Kind::kDataSyncedWrite
+                                                            : Frame::Kind::kWrite;
+  enqueue({.file = std::move(write.file),
+           .frame = {kind, 0, write.offset.value_or(0), std::move(write.bytes)},
+           .done = std::move(done),
+           .appends = (write.flags & O_APPEND) != 0,
+           .moves_position = !write.offset});
+}
+
+void Disk::resize(Fd file, off_t size, bool only_grows, Done done) {
+  enqueue({.file = std::move(file),
+           .frame = {Frame::Kind::kResize, 0, size},
+           .done = std::move(done),
+           .only_grows = only_grows});
+}
+
+void Disk::zero(Fd file, off_t offset, off_t length, Done done) {
+  enqueue({std::move(file), {Frame::Kind::kZero, 0, offset, "", 0, length}, std::move(done)});
+}
+
+void Disk::enqueue(Change change) {
+  const FileId id = change.frame.id = id_of(change.file.status());
+  changes_[id].push_back(std::move(change));
+  if (changes_[id].size() == 1) begin(id);
+}
+
+// The change is made even if its thread dies, since the simulator has it.
+void Disk::begin(FileId id) {
+  Change& change = changes_.at(id).front();
+  std::int64_t& number = change.frame.number;
+  if (change.appends) {
+    number = change.file.status().st_size;
+  } else if (change.moves_position) {
+    number = ::lseek(change.file.get(), 0, SEEK_CUR);
+  } else if (change.only_grows) {
+    number = std::max(number, change.file.status().st_size);
+  }
+  ask(change.frame, [this, id](const Frame& answer) {
+    std::deque<Change>& waiting = changes_.at(id);
+    Change finished = std::move(waiting.front());
+    waiting.pop_front();
+    if (answer.number >= 0) apply(finished, answer.number);
+    waiting.empty() ? void(changes_.erase(id)) : begin(id);
+    finished.done(answer.number);
+  });
+}
+
+void Disk::apply(Change& change, long result) {
   const Frame& frame = change.frame;
-  const off_t end = frame.number + std::ssize(frame.data);
-  changed_at_[frame.id] = clock_.wall();
+  const off_t end = frame.number + result + frame.length;
+  const bool resizes = frame.kind == Frame::Kind::kResize;
+  touch(change.file.status());
   if (const auto mapped = mapped_.find(frame.id); mapped != mapped_.end()) {
     std::map<off_t, std::size_t>& hashes = mapped->second.page_hashes;
     hashes.erase(hashes.upper_bound(frame.number - kPageBytes),
-                 frame.data.empty() ? hashes.end() : hashes.lower_bound(end));
+                 resizes ? hashes.end() : hashes.lower_bound(end));
   }
-  if (frame.kind == Frame::Kind::kResize)
-    return must(::ftruncate(change.file.get(), end), "resize");
-  write_at(change.file, frame.data, frame.number);
-  if (change.moves_offset) ::lseek(change.file.get(), end, SEEK_SET);
-  return std::ssize(frame.data);
+  if (resizes) {
+    must(::ftruncate(change.file.get(), end), "resize");
+  } else if (frame.kind == Frame::Kind::kZero) {
+    must(::fallocate(change.file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, frame.number,
+                     frame.length),
+         "punch a hole");
+  } else {
+    write_at(change.file, std::string_view(frame.data).substr(0, static_cast<std::size_t>(result)),
+             frame.number);
+    if (change.moves_position) ::lseek(change.file.get(), end, SEEK_SET);
+  }
+}
+
+void Disk::sync(FileId file, Done done) {
+  report_mapped_writes(file);
+  ask({Frame::Kind::kSync, file}, [done](const Frame& answer) { done(answer.number); });
+}
+
+void Disk::sync_data(FileId file, off_t offset, off_t length, Done done) {
+  report_mapped_writes(file, offset, length);
+  ask({Frame::Kind::kDataSync, file, offset, "", 0, length},
+      [done](const Frame& answer) { done(answer.number); });
+}
+
+void Disk::ask_space(std::function<void(std::int64_t, std::int64_t)> done) {
+  ask({Frame::Kind::kSpace}, [done](const Frame& answer) { done(answer.number, answer.length); });
 }
 
 // ---- What the kernel has done already.
@@ -163,22 +191,51 @@ std::string Disk::entry_of(std::string path) const {
 }
 
 void Disk::touch_folder_of(const std::string& entry) {
-  changed_at_[std::stoull(entry)] = clock_.wall();
+  times_[{device_, folders_.at(std::stoull(entry))}].changed = clock_.wall();
 }
 
 void Disk::on_created(const std::string& entry, const std::string& path) {
   const struct stat file = status_of_link(path);
   const auto [known, is_new] = ids_.emplace(file.st_ino, next_id_);
-  if (is_new) changed_at_[next_id_++] = clock_.wall();
+  const FileId id = known->second;
+  if (is_new) ++next_id_;
+  if (is_new) touch(file);
+  if (S_ISDIR(file.st_mode)) folders_[id] = file.st_ino;
   touch_folder_of(entry);
   const std::string target = S_ISLNK(file.st_mode) ? std::filesystem::read_symlink(path) : "";
-  outbox_.push_back({Frame::Kind::kCreate, known->second, file.st_mode, entry + '\0' + target});
+  outbox_.push_back({Frame::Kind::kCreate, id, file.st_mode, entry + '\0' + target});
+  if (const auto unnamed = unnamed_.extract(file.st_ino))
+    report_unnamed(id, path, unnamed.mapped());
 }
 
-void Disk::on_renamed(const std::string& from, const std::string& to) {
+void Disk::report_unnamed(FileId id, const std::string& path, const std::string& synced) {
+  const std::string contents = read_file(path);
+  outbox_.push_back({Frame::Kind::kPreloaded, id, 0, synced});
+  const auto same = std::ranges::mismatch(contents, synced).in1 - contents.begin();
+  if (contents.size() < synced.size())
+    outbox_.push_back({Frame::Kind::kTruncated, id, std::ssize(contents)});
+  if (same < std::ssize(contents))
+    outbox_.push_back(
+        {Frame::Kind::kStored, id, same, contents.substr(static_cast<std::size_t>(same))});
+  const struct stat file = status_of_link(path);
+  for (const auto& [name, value] : auto(attributes(file))) set_attribute(file, name, value);
+}
+
+void Disk::on_unnamed(const struct stat& file) {
+  if (simulated() && file.st_dev == device_) unnamed_[file.st_ino];
+}
+
+void Disk::on_unnamed_synced(const Fd& file) {
+  const struct stat status = file.status();
+  if (status.st_dev == device_ && unnamed_.contains(status.st_ino))
+    unnamed_[status.st_ino] = read_file("/proc/self/fd/" + std::to_string(file.get()));
+}
+
+void Disk::on_renamed(const std::string& from, const std::string& to, bool exchanges) {
   touch_folder_of(from);
   touch_folder_of(to);
-  outbox_.push_back({Frame::Kind::kRename, 0, 0, from + '\0' + to});
+  outbox_.push_back(
+      {exchanges ? Frame::Kind::kExchange : Frame::Kind::kRename, 0, 0, from + '\0' + to});
 }
 
 void Disk::on_removed(const std::string& entry) {
@@ -192,22 +249,14 @@ void Disk::on_mode_changed(const std::string& path) {
   if (id_of(file) != 0) outbox_.push_back({Frame::Kind::kMode, id_of(file), file.st_mode});
 }
 
-void Disk::on_truncated(const struct stat& file) {
-  const FileId id = id_of(file);
-  changed_at_[id] = clock_.wall();
-  if (mapped_.contains(id)) mapped_.at(id).page_hashes.clear();
-  outbox_.push_back({Frame::Kind::kTruncated, id, 0});
-}
-
 // The file is opened anew, since a copy of the descriptor would keep the program's locks.
 void Disk::on_mapped(const Fd& file, Address address, std::size_t size, bool writable) {
   MappedFile& mapped = mapped_[id_of(file.status())];
   mapped.writable = mapped.writable || writable;
   if (!mapped.writable)
     mapped.read_only_ranges[address] = std::max(mapped.read_only_ranges[address], address + size);
-  if (mapped.file) return;
-  const std::string path = "/proc/self/fd/" + std::to_string(file.get());
-  mapped.file = Fd(must(::open(path.c_str(), O_RDONLY | O_CLOEXEC), "open a mapped file"));
+  if (!mapped.file) mapped.file = file.reopen(O_RDONLY);
+  must(mapped.file.get(), "open a mapped file");
 }
 
 void Disk::on_made_writable(Address address, std::size_t size) {
@@ -218,22 +267,56 @@ void Disk::on_made_writable(Address address, std::size_t size) {
   }
 }
 
-void Disk::set_changed_at(const struct stat& file, Nanoseconds time) {
-  const FileId id = id_of(file);
-  (id != 0 ? changed_at_[id] : others_changed_at_[{file.st_dev, file.st_ino}]) = time;
+Disk::FileId Disk::id_of_mapped(dev_t device, ino_t inode) const {
+  const auto found = device == device_ ? ids_.find(inode) : ids_.end();
+  return found != ids_.end() && mapped_.contains(found->second) ? found->second : 0;
 }
+
+// ---- What the supervisor keeps for any file.
+
+Disk::Times Disk::times(const struct stat& file) const {
+  const auto found = times_.find({file.st_dev, file.st_ino});
+  return found == times_.end() ? Times{} : found->second;
+}
+
+void Disk::set_times(const struct stat& file, Times times) {
+  Times& kept = times_[{file.st_dev, file.st_ino}];
+  if (times.accessed) kept.accessed = times.accessed;
+  if (times.changed) kept.changed = times.changed;
+}
+
+const Disk::Attributes& Disk::attributes(const struct stat& file) {
+  static const Attributes kNone;
+  const auto found = attributes_.find({file.st_dev, file.st_ino});
+  return found == attributes_.end() ? kNone : found->second;
+}
+
+void Disk::set_attribute(const struct stat& file, const std::string& name,
+                         const std::optional<std::string>& value) {
+  Attributes& own = attributes_[{file.st_dev, file.st_ino}];
+  value ? void(own[name] = *value) : void(own.erase(name));
+  if (const FileId id = id_of(file))
+    outbox_.push_back({Frame::Kind::kAttribute, id, 0, value ? name + '\0' + *value : name});
+}
+
+// ---- Reports.
 
 void Disk::report() {
   if (!simulated()) return report_files();
   report_mapped_writes(0);
-  for (const auto& [id, time] : changed_at_) outbox_.push_back({Frame::Kind::kChangedAt, id, time});
+  for (const auto& [inode, id] : ids_) {
+    const auto found = times_.find({device_, inode});
+    if (found != times_.end() && found->second.changed)
+      outbox_.push_back({Frame::Kind::kChangedAt, id, *found->second.changed});
+  }
 }
 
-void Disk::report_mapped_writes(FileId file) {
+void Disk::report_mapped_writes(FileId file, off_t offset, off_t length) {
   std::erase_if(mapped_,
                 [](const auto& entry) { return entry.second.file.status().st_nlink == 0; });
+  const off_t end = length == 0 ? std::numeric_limits<off_t>::max() : offset + length;
   for (auto& [id, mapped] : mapped_) {
-    if (mapped.writable && (file == 0 || file == id)) report_changed_pages(id, mapped);
+    if (mapped.writable && (file == 0 || file == id)) report_changed_pages(id, mapped, offset, end);
   }
 }
 
@@ -251,10 +334,10 @@ void Disk::report_files() {
   }
 }
 
-void Disk::report_changed_pages(FileId id, MappedFile& mapped) {
+void Disk::report_changed_pages(FileId id, MappedFile& mapped, off_t begin, off_t end) {
   const int file = mapped.file.get();
   std::array<char, kPageBytes> buffer;
-  for (off_t at = 0; (at = ::lseek(file, at, SEEK_DATA)) >= 0; at += kPageBytes) {
+  for (off_t at = begin; (at = ::lseek(file, at, SEEK_DATA)) >= 0 && at < end; at += kPageBytes) {
     const long got = ::pread(file, buffer.data(), buffer.size(), at);
     const std::string_view page(buffer.data(), static_cast<std::size_t>(must(got, "pread")));
     const std::size_t hash = std::hash<std::string_view>{}(page);

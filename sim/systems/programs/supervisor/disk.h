@@ -3,21 +3,37 @@
 // restores the files at the next start.
 #pragma once
 
+#include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 
-#include "sim/systems/programs/supervisor/processes.h"
+#include "sim/systems/programs/supervisor/thread.h"
 
 namespace synchrodb::supervisor {
+
+struct FileWrite {
+  Fd file;
+  int flags = 0;                     // O_APPEND, O_DSYNC and O_SYNC count
+  std::optional<off_t> offset = {};  // nothing: the file's position, which moves
+  std::string bytes = {};
+};
 
 class Disk {
  public:
   using FileId = std::uint64_t;
+  // Takes the result of a system call.
+  using Done = std::function<void(long)>;
+  using Attributes = std::map<std::string, std::string>;
+  // As times of day. Nothing: it has not changed since the machine began.
+  struct Times {
+    std::optional<Nanoseconds> accessed;
+    std::optional<Nanoseconds> changed;
+  };
 
   // `first_unused`: nothing if the simulator keeps no disk, and then no file has an id.
-  Disk(dev_t device, std::optional<FileId> first_unused, const Clock& clock, Processes& processes,
-       Frames& outbox);
+  Disk(dev_t device, std::optional<FileId> first_unused, const Clock& clock, Frames& outbox);
 
   // The first turn's frames, in their order.
   void restore(const Frames& frames);
@@ -26,44 +42,62 @@ class Disk {
   bool simulated() const { return next_id_ != 0; }
   // 0: the file is not on the simulated disk.
   FileId id_of(const struct stat& file) const;
-  // The time of day at which the file was last changed.
-  std::optional<Nanoseconds> changed_at(const struct stat& file) const;
+  // Whether a change waits for the simulator.
+  bool busy() const { return !changes_.empty(); }
 
-  // The simulator takes one change at a time. While it is busy, no call may change the disk.
-  bool busy() const { return change_.has_value(); }
-  Attempt wait_until_free(Thread& thread);
-
-  // ---- Calls that the simulator decides on. The thread waits until its CallState has the result.
-  // `moves_offset`: as write() does, and pwrite() does not.
-  Attempt write(Thread& thread, Fd file, std::int64_t offset, std::string bytes, bool moves_offset);
-  Attempt resize(Thread& thread, Fd file, std::int64_t size);
+  // ---- What the simulator decides on, for a file that has an id. Each file's changes take turns.
+  void write(FileWrite write, Done done);
+  // `only_grows`: as fallocate() does.
+  void resize(Fd file, off_t size, bool only_grows, Done done);
+  void zero(Fd file, off_t offset, off_t length, Done done);
   // `file` 0: all files.
-  Attempt sync(Thread& thread, FileId file);
-  // For the further attempts of these calls.
-  static Attempt await_result(Thread& thread);
+  void sync(FileId file, Done done);
+  // `length` 0: all of it.
+  void sync_data(FileId file, off_t offset, off_t length, Done done);
+  // `done` gets the bytes that are free, and all.
+  void ask_space(std::function<void(std::int64_t, std::int64_t)> done);
 
   // ---- What the kernel has done already. Paths are the supervisor's.
   // The entry for a path, which need not exist. Empty: its folder is not on the simulated disk.
   std::string entry_of(std::string path) const;
   void on_created(const std::string& entry, const std::string& path);
-  void on_renamed(const std::string& from, const std::string& to);
+  void on_renamed(const std::string& from, const std::string& to, bool exchanges);
   void on_removed(const std::string& entry);
   void on_mode_changed(const std::string& path);
-  void on_truncated(const struct stat& file);
-  void set_changed_at(const struct stat& file, Nanoseconds time);
+  // A file of O_TMPFILE has no id until it gets a name. What it has synced by then counts.
+  void on_unnamed(const struct stat& file);
+  void on_unnamed_synced(const Fd& file);
   // A program has mapped a file of the simulated disk, which it has opened for writing.
   void on_mapped(const Fd& file, Address address, std::size_t size, bool writable);
   void on_made_writable(Address address, std::size_t size);
+  // 0: no such file has been mapped.
+  FileId id_of_mapped(dev_t device, ino_t inode) const;
+
+  // ---- What the supervisor keeps for any file.
+  Times times(const struct stat& file) const;
+  void set_times(const struct stat& file, Times times);
+  void touch(const struct stat& file) {
+    set_times(file, {.accessed = {}, .changed = clock_.wall()});
+  }
+  const Attributes& attributes(const struct stat& file);
+  // Nothing removes it.
+  void set_attribute(const struct stat& file, const std::string& name,
+                     const std::optional<std::string>& value);
 
   // Reports what the simulator does not hear of at once: writes through memory and times of files,
   // or all files of a disk that is not simulated.
   void report();
 
  private:
+  using Inode = std::pair<dev_t, ino_t>;
   struct Change {
     Fd file;
     Frame frame;
-    bool moves_offset;
+    Done done;
+    // These decide `frame.number` when the change begins.
+    bool appends = false;
+    bool moves_position = false;
+    bool only_grows = false;
   };
   struct MappedFile {
     Fd file;
@@ -72,25 +106,30 @@ class Disk {
     std::map<off_t, std::size_t> page_hashes;     // of what the simulator knows, by offset
   };
 
-  Attempt ask(Thread& thread, Frame frame);
-  long apply(const Change& change);
+  void ask(Frame frame, std::function<void(const Frame&)> on_answer);
+  void enqueue(Change change);
+  void begin(FileId id);
+  void apply(Change& change, long result);
   void touch_folder_of(const std::string& entry);
+  void report_unnamed(FileId id, const std::string& path, const std::string& synced);
   void report_files();
-  // `file` 0: of all files.
-  void report_mapped_writes(FileId file);
-  void report_changed_pages(FileId id, MappedFile& mapped);
+  // `file` 0: of all files. `length` 0: all of each.
+  void report_mapped_writes(FileId file, off_t offset = 0, off_t length = 0);
+  void report_changed_pages(FileId id, MappedFile& mapped, off_t begin, off_t end);
 
   dev_t device_;
   FileId next_id_;
   const Clock& clock_;
-  Processes& processes_;
   Frames& outbox_;
   std::map<ino_t, FileId> ids_;
-  std::map<FileId, Nanoseconds> changed_at_;
-  std::map<std::pair<dev_t, ino_t>, Nanoseconds> others_changed_at_;  // of files without an id
+  std::map<FileId, ino_t> folders_;
+  std::map<Inode, Times> times_;
+  std::map<Inode, Attributes> attributes_;
+  std::map<ino_t, std::string> unnamed_;  // what each has synced
   std::map<FileId, MappedFile> mapped_;
-  std::optional<Change> change_;
-  std::vector<pid_t> waiting_;
+  std::map<FileId, std::deque<Change>> changes_;  // the first of each is under way
+  std::map<std::uint64_t, std::function<void(const Frame&)>> asked_;  // by token
+  std::uint64_t last_token_ = 0;
 };
 
 }  // namespace synchrodb::supervisor

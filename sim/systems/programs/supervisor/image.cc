@@ -67,7 +67,7 @@ void emulate_cpuid(user_regs_struct& registers) {
 // A fault while SIGSEGV is blocked makes the kernel unblock it and drop its handler. Programs block
 // it only together with other signals.
 void restore_segv_handler(Tracer& tracer, Thread& thread) {
-  const std::array<std::uint64_t, 4>& action = thread.process().segv_action;
+  const std::array<std::uint64_t, 4>& action = thread.process().heritage.segv_action;
   const std::uint64_t mask = Tracer::signal_mask(thread);
   if (action[0] <= 1 || mask == 0 || thread.catches(SIGSEGV)) return;
   thread.put(kScratchAddress, action);
@@ -82,7 +82,7 @@ void prepare_image(Tracer& tracer, Thread& thread, Random& entropy) {
   // Many processors cannot trap cpuid, and the call fails there.
   tracer.inject_call(thread, SYS_arch_prctl, {ARCH_SET_CPUID, 0});
   edit_auxiliary_vector(thread, entropy);
-  thread.process().segv_action = {};
+  thread.process().heritage.segv_action = {};
 }
 
 bool emulate_instruction(Tracer& tracer, Thread& thread, const Clock& clock) {

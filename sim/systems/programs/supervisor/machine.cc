@@ -47,6 +47,9 @@ Description::Description(const Frames& frames) {
         sandbox.life = frame.token;
         sandbox.number = static_cast<std::uint32_t>(frame.number);
         break;
+      case Frame::Kind::kBoot:
+        boot = frame.id;
+        break;
       case Frame::Kind::kCpuLimit:
         cpu_limit = frame.number;
         break;
@@ -93,14 +96,15 @@ Description::Description(const Frames& frames) {
 
 Machine::Machine(const Description& description)
     : sandbox(enter_sandbox(description.sandbox)),
+      boot_id(description.boot),
       entropy(description.seed),
       calls(description.call_log, description.sandbox.number, clock),
       tracer(description.cpu_limit, calls),
-      processes(tracer, outbox),
+      processes(tracer, clock, outbox),
       timers(clock, processes),
-      network(sim::kMachineNetwork + description.sandbox.number, description.opens_loopback,
-              outbox),
-      disk(sandbox.disk, description.first_unused_file, clock, processes, outbox) {
+      network(sim::kMachineNetwork + description.sandbox.number, description.opens_loopback, clock,
+              refusals, outbox),
+      disk(sandbox.disk, description.first_unused_file, clock, outbox) {
   proc_device_ = Fd(::open("/proc", O_PATH | O_CLOEXEC)).status().st_dev;
   // The shared folders are as old as the run, and /dev is as old as this machine.
   real_beginning_ = time_of_birth("/dev");

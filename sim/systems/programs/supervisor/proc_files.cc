@@ -4,94 +4,105 @@
 
 #include <algorithm>
 #include <array>
-#include <map>
+#include <format>
 #include <string_view>
+
+#include "sim/systems/programs/supervisor/machine.h"
 
 namespace synchrodb::supervisor {
 namespace {
 
 constexpr std::string_view kProc = "/proc/";
 
-const std::map<std::string, std::string> kMachineFiles{
-    {"cpuinfo", "processor\t: 0\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\n\n"},
-    {"loadavg", "0.00 0.00 0.00 1/1 1\n"},
-    {"meminfo",
-     "MemTotal: 8388608 kB\nMemFree: 4194304 kB\nMemAvailable: 4194304 kB\nBuffers: 0 kB\n"
-     "Cached: 0 kB\nActive: 0 kB\nInactive: 0 kB\nShmem: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n"},
-    {"stat", "cpu  0 0 0 0 0 0 0 0 0 0\ncpu0 0 0 0 0 0 0 0 0 0 0\nintr 0\nctxt 0\nbtime 0\n"},
-    {"uptime", "1000.00 1000.00\n"}};
-
+// Within the folder of a process, these and all below them are the kernel's.
+constexpr std::array<std::string_view, 10> kRealNames{
+    "maps", "exe", "cmdline", "environ", "comm", "fd", "cwd", "root", "limits", "children"};
 // The beginnings of paths that the C library or Abseil reads at any time, and does without.
-constexpr std::array kPathsOfLibc{
-    "/sys/devices/system/cpu/online", "/sys/devices/system/cpu/cpu0/tsc_freq_khz",
-    "/proc/sys/vm/overcommit_memory", "/proc/sys/kernel/ngroups_max", "/dev/tty"};
+constexpr std::array kPathsOfLibc{"/sys/devices/system/cpu/cpu0/tsc_freq_khz", "/dev/tty"};
 // Those that runtimes, allocators and common libraries read as they start.
-constexpr std::array kPathsOfRuntimes{"/proc/filesystems",
-                                      "/proc/mounts",
-                                      "/proc/cgroups",
-                                      "/proc/version",
-                                      "/proc/self/auxv",
-                                      "/proc/self/cgroup",
-                                      "/proc/self/coredump_filter",
-                                      "/proc/self/mountinfo",
-                                      "/proc/net/if_inet6",
-                                      "/proc/sys/crypto/",
-                                      "/proc/sys/kernel/cap_last_cap",
-                                      "/proc/sys/net/core/somaxconn",
-                                      "/proc/sys/vm/",
-                                      "/sys/devices/system/cpu/",
-                                      "/sys/devices/system/node",
-                                      "/sys/fs/",
-                                      "/sys/kernel/mm/"};
+constexpr std::array kPathsOfRuntimes{
+    "/proc/cgroups", "/proc/self/auxv",          "/proc/sys/crypto/",
+    "/proc/sys/vm/", "/sys/devices/system/cpu/", "/sys/devices/system/node",
+    "/sys/fs/",      "/sys/kernel/mm/"};
 
-// Every process has 32 MiB, and has used no CPU time.
-std::optional<std::string> process_file(const std::string& name, const std::string& id) {
-  if (name == "statm") return "8192 8192 0 0 0 8192 0\n";
-  if (name == "status") {
-    return "Name:\tprogram\nState:\tR (running)\nTgid:\t" + id + "\nPid:\t" + id +
-           "\nPPid:\t1\nTracerPid:\t0\nUid:\t1000\t1000\t1000\t1000\nGid:\t1000\t1000\t1000\t1000\n"
-           "VmSize:\t32768 kB\nVmHWM:\t32768 kB\nVmRSS:\t32768 kB\nThreads:\t1\n";
-  }
-  if (name != "stat") return std::nullopt;
-  constexpr int kFieldsAfterMemory = 28;
-  std::string stat = id + " (program) R 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 0 33554432 8192";
-  for (int i = 0; i < kFieldsAfterMemory; ++i) stat += " 0";
-  return stat + "\n";
+std::string_view take_name(std::string_view& path) {
+  const std::string_view name = path.substr(0, path.find('/'));
+  path.remove_prefix(std::min(name.size() + 1, path.size()));
+  return name;
+}
+
+// 0: it is no number.
+pid_t id_in(std::string_view name) {
+  pid_t id = 0;
+  const auto parsed = std::from_chars(name.data(), name.data() + name.size(), id);
+  return parsed.ptr == name.data() + name.size() ? id : 0;
+}
+
+ProcFile find_machine_file(Machine& machine, std::string_view path) {
+  if (path.ends_with('/')) path.remove_suffix(1);
+  if (const auto found = constant_proc_files().find(path); found != constant_proc_files().end())
+    return {ProcFile::Kind::kMadeUp, [found] { return found->second; }};
+  if (const auto found = files_of_machine().find(path); found != files_of_machine().end())
+    return {ProcFile::Kind::kMadeUp, [found, &machine] { return found->second(machine); }};
+  const auto is_within = [folder = std::string(path) + "/"](const auto& entry) {
+    return entry.first.starts_with(folder);
+  };
+  const bool is_folder = std::ranges::any_of(constant_proc_files(), is_within) ||
+                         std::ranges::any_of(files_of_machine(), is_within);
+  return {is_folder ? ProcFile::Kind::kFolder : ProcFile::Kind::kMissing};
+}
+
+// The first two lines, which have the position and the flags.
+ProcFile describe_descriptor(const std::string& path) {
+  const std::string real = read_file(path);
+  if (real.empty()) return {ProcFile::Kind::kReal};
+  return {ProcFile::Kind::kMadeUp, [real] { return real.substr(0, real.find("mnt_id")); }};
 }
 
 }  // namespace
 
-bool is_hidden_part_of_proc(const std::string& path) {
-  constexpr std::array kShown{"maps", "exe", "cmdline", "environ", "comm", "fd", "cwd", "root"};
-  if (path != "/proc" && !path.starts_with(kProc)) return false;
-  const std::size_t begin = path.find('/', kProc.size()) + 1;
-  return std::ranges::count(kShown, path.substr(begin, path.find('/', begin) - begin)) == 0;
-}
-
-std::optional<std::string> made_up_proc_file(const std::string& path, pid_t reader) {
-  const std::string within = path.substr(std::min(kProc.size(), path.size()));
-  if (kMachineFiles.contains(within)) return kMachineFiles.at(within);
-  const std::size_t slash = within.find('/');
-  if (slash == std::string::npos) return std::nullopt;
-  const std::string process = within.substr(0, slash);
-  const bool is_self = process == "self";
-  if (!is_self && ::access((std::string(kProc) + process).c_str(), F_OK) < 0) return std::nullopt;
-  return process_file(within.substr(slash + 1), is_self ? std::to_string(reader) : process);
+ProcFile find_proc_file(Machine& machine, const Thread& reader, const std::string& path) {
+  const std::string_view within =
+      std::string_view(path).substr(std::min(kProc.size(), path.size()));
+  std::string_view rest = within;
+  const std::string_view first = take_name(rest);
+  pid_t id = first == "self"          ? reader.process().id
+             : first == "thread-self" ? reader.id()
+                                      : id_in(first);
+  if (first.empty()) return {ProcFile::Kind::kReal};
+  if (id == 0) return find_machine_file(machine, within);
+  std::string folder = std::format("/proc/{}", id);
+  if (std::string_view below = rest; take_name(below) == "task") {
+    const std::string_view thread = take_name(below);
+    id = id_in(thread);
+    folder += std::format("/task/{}", thread);
+    rest = below;
+  }
+  if (rest.empty() || ::access(folder.c_str(), F_OK) < 0) return {ProcFile::Kind::kReal};
+  if (const auto found = files_of_process().find(rest); found != files_of_process().end())
+    return {ProcFile::Kind::kMadeUp, [=, &machine] { return found->second(machine, id, folder); }};
+  const std::string_view name = rest.substr(0, rest.find('/'));
+  if (name == "net" || name == "mounts") return find_machine_file(machine, rest);
+  if (name == "fdinfo") return describe_descriptor(std::format("{}/{}", folder, rest));
+  return {std::ranges::contains(kRealNames, name) ? ProcFile::Kind::kReal
+                                                  : ProcFile::Kind::kMissing};
 }
 
 std::optional<Refusal> refusal_of_missing(const std::string& path) {
   const auto begins = [&](std::string_view prefix) { return path.starts_with(prefix); };
   if (std::ranges::any_of(kPathsOfLibc, begins)) return Refusal::kHabit;
   if (std::ranges::any_of(kPathsOfRuntimes, begins)) return Refusal::kHabitAtStart;
-  if (is_hidden_part_of_proc(path)) {
-    const std::size_t end =
-        std::min(path.find_first_not_of("0123456789", kProc.size()), path.size());
-    if (end <= kProc.size()) return Refusal::kProbe;
-    if (::access(path.substr(0, end).c_str(), F_OK) < 0) return std::nullopt;  // no such process
-    return end == path.size() ? Refusal::kHabitAtStart : Refusal::kProbe;  // Java opens its folder
+  if (begins(kProc)) {
+    const std::size_t end = std::min(path.find('/', kProc.size()), path.size());
+    const bool is_of_process =
+        id_in(std::string_view(path).substr(0, end).substr(kProc.size())) != 0;
+    const bool is_gone = is_of_process && ::access(path.substr(0, end).c_str(), F_OK) < 0;
+    if (is_gone || path.contains("/fd/") || path.contains("/task/")) return std::nullopt;
+    return Refusal::kProbe;
   }
-  const bool is_device = begins("/dev/") && !begins("/dev/shm/") && !begins("/dev/fd/");
-  if (is_device || path == "/sys" || begins("/sys/")) return Refusal::kProbe;
+  const bool is_device =
+      begins("/dev/") && !begins("/dev/shm/") && !begins("/dev/fd/") && !begins("/dev/pts/");
+  if (is_device || begins("/sys/")) return Refusal::kProbe;
   return std::nullopt;
 }
 

@@ -5,8 +5,6 @@
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/signalfd.h>
-#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -41,6 +39,10 @@ void fix_limit(int resource, rlim_t wanted) {
   const std::string message = what + ": " + std::strerror(errno) + "\n";
   [[maybe_unused]] const long written = ::write(STDERR_FILENO, message.data(), message.size());
   ::_exit(kCannotExecute);
+}
+
+bool waits_for_child(const Thread& thread) {
+  return thread.call && (thread.number() == SYS_wait4 || thread.number() == SYS_waitid);
 }
 
 // In the child. Nothing that it inherits from the tester may reach the program.
@@ -89,6 +91,7 @@ Thread& Processes::add_thread(pid_t id, Process& process) {
   if (threads_.size() == kMaxThreads) {
     throw GaveUp("floods its machine with more than " + std::to_string(kMaxThreads) + " threads");
   }
+  starts_[id] = clock_.now();
   return threads_.try_emplace(id, tracer_, id, process).first->second;
 }
 
@@ -114,14 +117,16 @@ Thread& Processes::start(std::size_t index, const Command& command) {
 void Processes::on_clone(Thread& parent, pid_t child, bool vfork) {
   tracer_.adopt(child);
   if (parent.number() == SYS_clone && (parent.argument(0) & CLONE_THREAD) != 0) {
-    add_thread(child, parent.process()).may_have_signal = parent.may_have_signal;
+    Thread& thread = add_thread(child, parent.process());
+    thread.may_have_signal = parent.may_have_signal;
+    thread.scheduling = parent.scheduling;
     return;
   }
   Process& process = add_process(child);
-  process.segv_action = parent.process().segv_action;
+  process.heritage = parent.process().heritage;
   process.vfork_parent = vfork ? parent.id() : 0;
   parent.suspended = vfork;
-  add_thread(child, process);
+  add_thread(child, process).scheduling = parent.scheduling;
 }
 
 void Processes::on_exec(Thread& thread) {
@@ -151,6 +156,7 @@ void Processes::on_death(Thread& thread, int status) {
   Thread& main = threads_.at(process.id);
   if (main.call && main.number() == SYS_exit && count_threads(process) == 1) main.wake();
   wake_changed_futexes();
+  wake_contenders();
 }
 
 // The kernel reports the main thread last, when all files of the process are closed.
@@ -173,11 +179,9 @@ void Processes::reap_process(Process& process, std::optional<int> main_status) {
   // Its parent has got SIGCHLD, and its children the signals that they asked for.
   for (auto& [id, thread] : threads_) {
     if (thread.is_main() && (thread.pending_signals() & signal_bit(SIGCHLD)) != 0) {
-      thread.process().main_runs_first = !queue_for_signalfd(thread.process(), SIGCHLD);
+      thread.process().main_runs_first = true;
     }
-    if (thread.call && (thread.number() == SYS_wait4 || thread.number() == SYS_waitid)) {
-      thread.call->woken = true;
-    }
+    if (waits_for_child(thread)) thread.call->woken = true;
     thread.may_have_signal = true;
     if (thread.call) thread.wake();
   }
@@ -203,11 +207,55 @@ void Processes::wake_changed_futexes() {
   for (auto& [id, thread] : threads_) wake_if_futex_changed(thread);
 }
 
-bool Processes::queue_for_signalfd(const Process& target, int signal) {
-  signalfd_siginfo record{};
-  record.ssi_signo = static_cast<std::uint32_t>(signal);
-  return (target.signalfd_mask & signal_bit(signal)) != 0 &&
-         ::send(target.signalfd.get(), &record, sizeof record, MSG_NOSIGNAL) > 0;
+void Processes::wake_contenders() {
+  for (auto& [id, thread] : threads_) {
+    if (thread.call && thread.call->contends) thread.wake();
+  }
+}
+
+// A negative id has a process or a thread in its upper bits, inverted. The bit 4 marks a thread.
+std::optional<Nanoseconds> Processes::cpu_time(const Thread& reader, clockid_t clock) {
+  if (clock == CLOCK_THREAD_CPUTIME_ID) return reader.cpu_time;
+  if (clock == CLOCK_PROCESS_CPUTIME_ID) return reader.process().cpu_time;
+  if (clock >= 0) return std::nullopt;
+  const pid_t named = ~(clock >> 3);
+  const Thread* thread = named == 0 ? &reader : find_thread(named);
+  if (thread == nullptr) return std::nullopt;
+  return (clock & 4) != 0 ? thread->cpu_time : thread->process().cpu_time;
+}
+
+pid_t Processes::parent_of(pid_t process) {
+  constexpr std::string_view kField = "\nPPid:";
+  const std::string status = read_file("/proc/" + std::to_string(process) + "/status");
+  const std::size_t at = status.find(kField);
+  return at == std::string::npos ? 0 : std::stoi(status.substr(at + kField.size()));
+}
+
+bool Processes::notice_signals_of_kernel() {
+  bool any = false;
+  for (auto& [id, thread] : threads_) {
+    if (!expects_signals_ || !thread.call || thread.process().stopped) continue;
+    const std::uint64_t pending = thread.pending_signals();
+    if ((pending & ~std::exchange(thread.noticed_signals, pending)) == 0) continue;
+    any = thread.may_have_signal = thread.process().main_runs_first = true;
+    thread.wake();
+  }
+  return any;
+}
+
+// The kernel never hears of a stop, so the supervisor tells the parent.
+void Processes::set_stopped(Process& process, bool is_stopped) {
+  constexpr int kContinued = 0xffff;
+  if (std::exchange(process.stopped, is_stopped) == is_stopped) return;
+  process.unreported_status = is_stopped ? W_STOPCODE(SIGSTOP) : kContinued;
+  Process* parent = find(parent_of(process.id));
+  if (parent == nullptr) return;
+  if (!parent->heritage.ignores_stopped_children) send_signal(*parent, 0, SIGCHLD);
+  for (auto& [id, thread] : threads_) {
+    if (&thread.process() != parent || !waits_for_child(thread)) continue;
+    thread.call->woken = true;
+    thread.wake();
+  }
 }
 
 bool Processes::intercept_signal(Process& target, pid_t thread, int signal) {
@@ -219,8 +267,8 @@ bool Processes::intercept_signal(Process& target, pid_t thread, int signal) {
     tracer_.await_end(target.id);
     return true;
   }
-  if (signal == SIGSTOP || signal == SIGCONT) target.stopped = signal == SIGSTOP;
-  if (signal == SIGSTOP || queue_for_signalfd(target, signal)) return true;
+  if (signal == SIGSTOP || signal == SIGCONT) set_stopped(target, signal == SIGSTOP);
+  if (signal == SIGSTOP) return true;
   for (auto& [id, each] : threads_) {
     if (thread != 0 ? id != thread : &each.process() != &target) continue;
     each.may_have_signal = true;
@@ -233,7 +281,7 @@ bool Processes::intercept_signal(Process& target, pid_t thread, int signal) {
 void Processes::send_signal(Process& target, pid_t thread, int signal, const siginfo_t* details) {
   if (intercept_signal(target, thread, signal)) return;
   if (details == nullptr) {
-    ::kill(target.id, signal);
+    thread == 0 ? ::kill(target.id, signal) : ::tgkill(target.id, thread, signal);
   } else if (thread == 0) {
     ::syscall(SYS_rt_sigqueueinfo, target.id, signal, details);
   } else {

@@ -21,7 +21,8 @@ struct Command {
 class Processes {
  public:
   // The end of each command is reported in `outbox`.
-  Processes(Tracer& tracer, Frames& outbox) : tracer_(tracer), outbox_(outbox) {}
+  Processes(Tracer& tracer, const Clock& clock, Frames& outbox)
+      : tracer_(tracer), clock_(clock), outbox_(outbox) {}
 
   // Both are ordered by id, and ids are the same in every run.
   std::map<pid_t, Thread>& threads() { return threads_; }
@@ -43,8 +44,21 @@ class Processes {
   void send_signal(Process& target, pid_t thread, int signal, const siginfo_t* details = nullptr);
   // For a program that is about to send one. True: it has taken effect here, and must not be sent.
   bool intercept_signal(Process& target, pid_t thread, int signal);
-  // False: the process has no signalfd for that signal.
-  static bool queue_for_signalfd(const Process& target, int signal);
+  // From now on the kernel may send signals by itself, as for a terminal or SIGIO.
+  void expect_signals_of_kernel() { expects_signals_ = true; }
+  // Wakes the threads that have got one. False: there were none.
+  bool notice_signals_of_kernel();
+
+  // See CallState::contends.
+  void wake_contenders();
+  // The reading of a clock of CPU time, as `reader` names it; nothing: there is no such clock.
+  std::optional<Nanoseconds> cpu_time(const Thread& reader, clockid_t clock);
+  // When a thread began. A process that has ended keeps that time until its parent waits for it.
+  Nanoseconds start_of(pid_t thread) const {
+    return starts_.contains(thread) ? starts_.at(thread) : 0;
+  }
+  // 0: the process is gone.
+  static pid_t parent_of(pid_t process);
 
  private:
   Thread& add_thread(pid_t id, Process& process);
@@ -52,12 +66,16 @@ class Processes {
   void reap_process(Process& process, std::optional<int> main_status = {});
   void release_vfork_parent(Process& child);
   void wake_changed_futexes();
+  void set_stopped(Process& process, bool is_stopped);
 
   Tracer& tracer_;
+  const Clock& clock_;
   Frames& outbox_;
   std::map<pid_t, Process> processes_;
   std::map<pid_t, Thread> threads_;
+  std::map<pid_t, Nanoseconds> starts_;
   bool killed_ = false;
+  bool expects_signals_ = false;
 };
 
 }  // namespace synchrodb::supervisor

@@ -7,8 +7,8 @@ namespace synchrodb::supervisor {
 namespace {
 
 // In the order of the enumeration.
-constexpr std::array kRefusalNames{"habit",  "habit",    "harmless", "probe",      "call",
-                                   "silent", "udp-port", "datagram", "durability", "data"};
+constexpr std::array kRefusalNames{"habit", "habit",  "harmless",   "probe",
+                                   "call",  "silent", "durability", "data"};
 // Names may hold paths, of which a program can make up any number.
 constexpr std::size_t kMaxRefusalNames = 500;
 // A program that fails over a probe may still release a lock or say goodbye. It has survived the
@@ -18,15 +18,15 @@ constexpr Nanoseconds kTimeToSurvive = kSecond;
 
 }  // namespace
 
-void Refusals::record(const Thread& thread, Refusal kind, const std::string& what, int error) {
-  const bool starts = !with_input_.contains(thread.process().id);
+void Refusals::record(pid_t process, Refusal kind, const std::string& what, int error) {
+  const bool starts = !with_input_.contains(process);
   if (kind == Refusal::kHabitAtStart) kind = starts ? Refusal::kHabit : Refusal::kProbe;
   const std::string name = recorded_.size() < kMaxRefusalNames ? what : "further calls";
   const char* kind_name = kRefusalNames.at(std::to_underlying(kind));
   const bool is_told = kind == Refusal::kProbe || kind == Refusal::kCall;
   // What a runtime has done without at its start, the program may need later.
   if (!recorded_.insert(std::format("{} {} {}", kind_name, is_told && starts, name)).second) return;
-  if (is_told) open_probes_[name] = {thread.process().id, clock_.now()};
+  if (is_told) open_probes_[name] = {process, clock_.now()};
   send(kind_name, error, name);
 }
 

@@ -21,8 +21,6 @@ enum class Refusal : std::uint8_t {
   kProbe,         // most programs do without; one that cannot fails at once
   kCall,          // the program is told, and may fail or stop serving at any later time
   kSilent,        // the same, but the program is not told
-  kUdpPort,       // a port to which no datagram comes
-  kDatagram,      // one that is not delivered
   kDurability,    // the machine's next start misses data
   kData,          // data is missing at once
 };
@@ -32,7 +30,10 @@ class Refusals {
   Refusals(const Clock& clock, Frames& outbox) : clock_(clock), outbox_(outbox) {}
 
   // Tells the simulator, once. `error`: the errno that the thread gets, if any.
-  void record(const Thread& thread, Refusal kind, const std::string& what, int error = 0);
+  void record(pid_t process, Refusal kind, const std::string& what, int error = 0);
+  void record(const Thread& thread, Refusal kind, const std::string& what, int error = 0) {
+    record(thread.process().id, kind, what, error);
+  }
   // Records it, and fails the call.
   Attempt refuse(Thread& thread, Refusal kind, const std::string& what, int error);
 

@@ -20,6 +20,7 @@
 #include <map>
 
 #include "sim/systems/programs/supervisor/guest/embedded.h"
+#include "sim/systems/programs/supervisor/sys_files.h"
 #include "sim/systems/programs/supervisor/system.h"
 
 namespace synchrodb::supervisor {
@@ -43,13 +44,19 @@ const std::string kOldRoot = "/.old";
   ::_exit(0);
 }
 
-// The C library resolves no name on a machine that has no address. The interface stays down.
-void set_address(std::uint32_t address) {
+// Programs learn their addresses from the kernel's interfaces, though no packet passes through
+// these. The kernel would add ::1 a moment later, which is not the same moment in every run.
+void set_up_interfaces(std::uint32_t address) {
+  Fd(::open("/proc/sys/net/ipv6/conf/lo/disable_ipv6", O_WRONLY | O_CLOEXEC))
+      .write_without_waiting("1");
   const Fd any(must(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), "socket"));
+  ifreq loopback{{"lo"}, {}};
+  loopback.ifr_flags = IFF_UP;
+  must(::ioctl(any.get(), SIOCSIFFLAGS, &loopback), "SIOCSIFFLAGS");
   const sockaddr_in own{AF_INET, 0, {htonl(address)}, {}};
-  ifreq request{{"lo"}, {}};
-  std::memcpy(&request.ifr_addr, &own, sizeof own);
-  must(::ioctl(any.get(), SIOCSIFADDR, &request), "SIOCSIFADDR");
+  ifreq alias{{"lo:1"}, {}};
+  std::memcpy(&alias.ifr_addr, &own, sizeof own);
+  must(::ioctl(any.get(), SIOCSIFADDR, &alias), "SIOCSIFADDR");
 }
 
 // Takes the shared mounts out of a copy of their namespace, parents first. Left in it, they would
@@ -93,6 +100,7 @@ void enter_namespaces() {
   write_file("/proc/self/gid_map", kUser + (" " + group) + " 1");
   if (const pid_t child = must(::fork(), "fork")) wait_and_exit(child);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  must(::setsid(), "setsid");  // /dev/tty must not lead to the tester's terminal
 }
 
 // A server that finds its own id in an old pid file would take itself for a second instance. Some
@@ -150,6 +158,12 @@ void mount_devices() {
     write_file(name, "");
     must(bind_read_only(kOldRoot + name, name, 0) ? 0 : -1, name);
   }
+  // A computer may lack these two, and then only programs that need a terminal are refused.
+  write_file("/dev/tty", "");
+  if (!bind_read_only(kOldRoot + "/dev/tty", "/dev/tty", 0)) fs::remove("/dev/tty");
+  fs::create_directory("/dev/pts");
+  if (::mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, "ptmxmode=666,mode=620") == 0)
+    fs::create_symlink("pts/ptmx", "/dev/ptmx");
   fs::create_symlink("/proc/self/fd", "/dev/fd");
   fs::create_symlink("/proc/self/fd/0", "/dev/stdin");
   fs::create_symlink("/proc/self/fd/1", "/dev/stdout");
@@ -273,15 +287,16 @@ void write_etc(const SandboxOptions& options) {
   const std::string& nameserver = options.nameserver;
   must(::sethostname(hostname.data(), hostname.size()), "sethostname");
   replace_file("hostname", hostname + "\n");
-  replace_file("hosts", options.hosts + "127.0.0.1 localhost\n");
-  replace_file("resolv.conf", "nameserver " + nameserver + "\noptions use-vc\n");
-  replace_file("nsswitch.conf",
-               std::string("passwd: files\ngroup: files\nservices: files\nhosts: files") +
-                   (nameserver.empty() ? "\n" : " dns\n"));
+  replace_file("hosts", options.hosts + "127.0.0.1 localhost\n::1 localhost ip6-localhost\n");
+  replace_file("resolv.conf", nameserver.empty() ? "" : "nameserver " + nameserver + "\n");
+  replace_file(
+      "nsswitch.conf",
+      std::string("passwd: files\ngroup: files\nservices: files\nprotocols: files\nhosts: files") +
+          (nameserver.empty() ? "\n" : " dns\n"));
   replace_file("passwd",
                "root:x:0:0::/root:/bin/sh\ntester:x:" + (kUser + (":" + std::string(kUser))) +
                    "::" + std::string(sim::kDiskPath) + ":/bin/sh\n");
-  // The machine has no IPv6, and servers listen at the first address that they are given.
+  // Other machines have no IPv6, and servers listen at the first address that they are given.
   replace_file("gai.conf", "precedence ::ffff:0:0/96 100\n");
   replace_file("group", "root:x:0:\ntester:x:" + std::string(kUser) + ":\n");
 }
@@ -301,7 +316,7 @@ Sandbox enter_sandbox(const SandboxOptions& options) {
   const std::map<std::string, Fd> shared = detach_shared_mounts(options);
   enter_namespaces();
   skip_process_ids(options.life);
-  set_address(sim::kMachineNetwork + options.number);
+  set_up_interfaces(sim::kMachineNetwork + options.number);
   ::umask(022);
   must(::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr), "mount /");
   mount_empty("/tmp", "size=1m,mode=755");
@@ -314,7 +329,7 @@ Sandbox enter_sandbox(const SandboxOptions& options) {
   mount_devices();
   mount_empty("/run", "size=256m,mode=755");
   mount_empty(disk, "size=2g,mode=755");
-  fs::create_directory("/sys");
+  write_sys_files();
   fs::create_directory("/proc");
   must(::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, "subset=pid"),
        "mount /proc");

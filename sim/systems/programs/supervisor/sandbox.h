@@ -1,8 +1,8 @@
 // The namespaces in which a machine's programs run.
 //
-// They have process ids of their own and no network device. Installed files are read-only and
-// include no device. /tmp and the working directory are copy-on-write; /run, /dev/shm and the disk
-// are empty.
+// They have process ids and terminals of their own, and only a loopback. Installed files are
+// read-only and include no device. /tmp and the working directory are copy-on-write; /run, /dev/shm
+// and the disk are empty.
 #pragma once
 
 #include <sys/types.h>

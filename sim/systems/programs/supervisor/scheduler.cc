@@ -39,11 +39,14 @@ void Scheduler::take_turn(const Frames& frames) {
   Nanoseconds next = kNever;
   if (last.kind == Frame::Kind::kReportFiles) {
     machine_.disk.report();
+  } else if (last.kind == Frame::Kind::kKill) {
+    machine_.network.close_all();
+    machine_.network.table.report_closed_ports(machine_.outbox);
   } else {
     machine_.clock.set(last.number, static_cast<Nanoseconds>(last.id), kSlice);
     machine_.calls.set_time(static_cast<Nanoseconds>(last.token), last.number);
     if (!std::exchange(started_, true)) start_commands();
-    machine_.network.begin_turn();
+    machine_.network.tcp.begin_turn();
     for (const Frame& frame : frames) receive(frame);
     next = run_slice();
     machine_.calls.flush();
@@ -75,8 +78,10 @@ void Scheduler::receive(const Frame& frame) {
     streams_.add_input(frame.data);
   } else if (frame.kind == Frame::Kind::kDiskDone) {
     machine_.disk.on_done(frame);
-  } else if (frame.kind >= Frame::Kind::kIncoming && frame.kind <= Frame::Kind::kDrained) {
+  } else if (frame.is_of_network()) {
     machine_.network.receive(frame);
+  } else if (frame.kind == Frame::Kind::kClosedPort) {
+    machine_.network.table.add_closed_port(frame);
   } else if (frame.kind == Frame::Kind::kSignal) {
     for (auto& [id, process] : machine_.processes.all()) {
       if (process.command)
@@ -89,15 +94,18 @@ Nanoseconds Scheduler::run_slice() {
   const Clock& clock = machine_.clock;
   for (;;) {
     machine_.timers.fire_due();
+    machine_.network.tcp.fire_due();
     machine_.processes.reap_killed();
     poll_descriptors();
-    Nanoseconds next = machine_.timers.next_deadline();
+    Nanoseconds next =
+        std::min(machine_.timers.next_deadline(), machine_.network.tcp.next_deadline());
     Thread* thread = choose_thread(next);
     if (thread != nullptr && !clock.slice_is_over()) {
       run(*thread);
       continue;
     }
-    if (thread != nullptr || machine_.network.has_more_to_send()) return clock.now();
+    if (thread != nullptr || machine_.network.tcp.has_more_to_send()) return clock.now();
+    if (machine_.processes.notice_signals_of_kernel()) continue;
     if (!machine_.disk.busy()) stops_since_idle_ = 0;
     return next;
   }
@@ -107,7 +115,7 @@ void Scheduler::poll_descriptors() {
   for (bool forwarded = true; forwarded;) {
     polled_.clear();
     streams_.add_to_poll(polled_);
-    polled_.push_back({machine_.network.activity().get(), POLLIN, 0});
+    polled_.push_back({machine_.network.table.activity().get(), POLLIN, 0});
     const std::size_t own = polled_.size();
     candidates_.clear();
     for (auto& [id, thread] : machine_.processes.threads()) {
@@ -124,7 +132,7 @@ void Scheduler::poll_descriptors() {
       if (polled_[i].revents != 0) candidates_[i - own]->wake();
     }
     forwarded = streams_.forward(polled_) || polled_[own - 1].revents != 0;
-    if (polled_[own - 1].revents != 0) machine_.network.forward();
+    if (polled_[own - 1].revents != 0) machine_.network.notice_closes();
   }
 }
 
@@ -132,7 +140,8 @@ Thread* Scheduler::choose_thread(Nanoseconds& next) {
   candidates_.clear();
   for (auto& [id, thread] : machine_.processes.threads()) {
     if (thread.suspended || thread.process().stopped) continue;
-    if (!thread.wait.active || machine_.clock.passed(thread.wait.deadline)) {
+    if (!thread.wait.active || machine_.clock.passed(thread.wait.deadline) ||
+        std::ranges::any_of(thread.wait.conditions, [](const auto& holds) { return holds(); })) {
       candidates_.push_back(&thread);
     } else {
       next = std::min(next, machine_.clock.when(thread.wait.deadline));
@@ -150,18 +159,33 @@ void Scheduler::run(Thread& thread) {
   thread.wake();
   do {
     if (thread.call && !finish_call(thread)) return;
-    if (!on_stop(thread, machine_.tracer.resume(thread))) return;
+    if (!on_stop(thread, resume(thread))) return;
   } while (!machine_.clock.slice_is_over() && choices_.below(kStopsPerSwitch) != 0);
+}
+
+// A thread's CPU time is the virtual time that passes while it runs.
+Stop Scheduler::resume(Thread& thread) {
+  Clock& clock = machine_.clock;
+  const Nanoseconds began = clock.now();
+  clock.set_cpu_times(thread.cpu_time, thread.process().cpu_time);
+  thread.noticed_signals = 0;
+  const Stop stop = machine_.tracer.resume(thread);
+  const Nanoseconds used = clock.now() - began + kCostOfStop;
+  thread.cpu_time += used;
+  thread.process().cpu_time += used;
+  return stop;
 }
 
 bool Scheduler::finish_call(Thread& thread) {
   thread.wait.files.clear();
+  thread.wait.conditions.clear();
   if (attempt_call(machine_, thread) == Attempt::kWaits) {
     machine_.calls.on_wait(thread);
     if (!std::exchange(thread.call->first, false)) count_stop();
     return false;
   }
   thread.wait.files.clear();
+  thread.wait.conditions.clear();
   if (thread.call->answer) machine_.calls.on_return(thread, *thread.call->answer);
   thread.call.reset();
   // It may have signalled, stopped or killed its own process.

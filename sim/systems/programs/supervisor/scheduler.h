@@ -19,11 +19,12 @@ class Scheduler {
   void start_commands();
   // Until all threads wait or the slice is over. Gives the time at which to go on.
   Nanoseconds run_slice();
-  // Wakes the threads whose descriptors are ready, and carries what programs have sent.
+  // Wakes the threads whose descriptors are ready, and notices what programs have closed.
   void poll_descriptors();
   // Null: all wait, and `next` is lowered to the first of their deadlines.
   Thread* choose_thread(Nanoseconds& next);
   void run(Thread& thread);
+  Stop resume(Thread& thread);
   // False: the thread is gone, or must not go on at once.
   bool finish_call(Thread& thread);
   bool on_stop(Thread& thread, Stop stop);

@@ -7,6 +7,21 @@
 #include <array>
 
 namespace synchrodb::supervisor {
+namespace {
+
+template <class Transfer>
+long without_waiting(const Fd& file, Transfer transfer) {
+  const int before = file.flags();
+  ::fcntl(file.get(), F_SETFL, before | O_NONBLOCK);
+  long result = 0;
+  do {
+    result = result_or_errno(transfer());
+  } while (result == -EINTR);
+  ::fcntl(file.get(), F_SETFL, before);
+  return result;
+}
+
+}  // namespace
 
 Fd::~Fd() {
   if (descriptor_ >= 0) ::close(descriptor_);
@@ -16,6 +31,10 @@ struct stat Fd::status() const {
   struct stat status {};
   if (descriptor_ >= 0) ::fstat(descriptor_, &status);
   return status;
+}
+
+Fd Fd::reopen(int flags) const {
+  return Fd(::open(("/proc/self/fd/" + std::to_string(descriptor_)).c_str(), flags | O_CLOEXEC));
 }
 
 int Fd::flags() const {
@@ -35,12 +54,11 @@ short Fd::ready(short events) const {
 }
 
 long Fd::write_without_waiting(std::string_view bytes) const {
-  const int before = flags();
-  ::fcntl(descriptor_, F_SETFL, before | O_NONBLOCK);
-  const long written = ::write(descriptor_, bytes.data(), bytes.size());
-  const int error = errno;
-  ::fcntl(descriptor_, F_SETFL, before);
-  return written < 0 ? -error : written;
+  return without_waiting(*this, [&] { return ::write(descriptor_, bytes.data(), bytes.size()); });
+}
+
+long Fd::read_without_waiting(std::span<char> buffer) const {
+  return without_waiting(*this, [&] { return ::read(descriptor_, buffer.data(), buffer.size()); });
 }
 
 std::string read_file(const std::string& path) {

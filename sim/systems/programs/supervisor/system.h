@@ -2,10 +2,12 @@
 #pragma once
 
 #include <sys/stat.h>
+#include <sys/time.h>
 
 #include <cerrno>
 #include <cstdint>
 #include <ctime>
+#include <span>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -28,7 +30,12 @@ inline constexpr Nanoseconds kNever = sim::kNoDeadline;
 inline constexpr off_t kPageBytes = 4'096;
 
 inline timespec to_timespec(Nanoseconds time) {
-  return {time / kSecond, time % kSecond};
+  const Nanoseconds fraction = (time % kSecond + kSecond) % kSecond;
+  return {(time - fraction) / kSecond, fraction};
+}
+
+inline timeval to_timeval(Nanoseconds time) {
+  return {time / kSecond, time % kSecond / kMicrosecond};
 }
 
 // The machine cannot go on. The text continues "a program …", and is never a verdict.
@@ -48,6 +55,22 @@ Result must(Result result, std::string_view what) {
   return result;
 }
 
+// The same for the result of a program's call, with CallError.
+inline long or_throw(long result) {
+  if (result < 0) throw CallError{static_cast<int>(-result)};
+  return result;
+}
+
+// A result of the C library as that of a system call.
+inline long result_or_errno(long result) {
+  return result < 0 ? -errno : result;
+}
+
+template <class Value>
+std::string bytes_of(const Value& value) {
+  return {reinterpret_cast<const char*>(&value), sizeof value};
+}
+
 // Owns a descriptor.
 class Fd {
  public:
@@ -63,6 +86,8 @@ class Fd {
   explicit operator bool() const { return descriptor_ >= 0; }
   int get() const { return descriptor_; }
   struct stat status() const;
+  // The same file, with a position, flags and locks of its own. It may be empty.
+  Fd reopen(int flags) const;
   // Those of F_GETFL.
   int flags() const;
   bool blocking() const;
@@ -70,6 +95,7 @@ class Fd {
   short ready(short events) const;
   // Writes what fits, even if the file is a blocking one. Returns the count, or minus an errno.
   long write_without_waiting(std::string_view bytes) const;
+  long read_without_waiting(std::span<char> buffer) const;
 
  private:
   int descriptor_ = -1;

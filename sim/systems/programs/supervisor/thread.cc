@@ -30,7 +30,26 @@ std::uint64_t pending_in(const std::string& status) {
   return mask_in(status, "\nSigPnd:") | mask_in(status, "\nShdPnd:");
 }
 
+std::vector<iovec> part_of(const std::vector<iovec>& buffers, std::size_t skipped,
+                           std::size_t limit) {
+  std::vector<iovec> part;
+  for (const iovec& buffer : buffers) {
+    const std::size_t from = std::min(skipped, buffer.iov_len);
+    const std::size_t length = std::min({buffer.iov_len - from, limit, std::size_t{INT_MAX}});
+    skipped -= from;
+    limit -= length;
+    if (length > 0) part.push_back({static_cast<char*>(buffer.iov_base) + from, length});
+  }
+  return part;
+}
+
 }  // namespace
+
+std::size_t size_of(const std::vector<iovec>& buffers) {
+  std::size_t size = 0;
+  for (const iovec& buffer : buffers) size += std::min<std::size_t>(buffer.iov_len, INT_MAX);
+  return size;
+}
 
 std::string Thread::read(Address address, std::size_t size) const {
   return gather({{reinterpret_cast<void*>(address), size}}, 0, size);
@@ -52,31 +71,36 @@ std::string Thread::read_path(Address address) const {
 
 std::string Thread::gather(const std::vector<iovec>& buffers, std::size_t skipped,
                            std::size_t limit) const {
-  std::vector<iovec> wanted;
-  std::size_t size = 0;
-  for (const iovec& buffer : buffers) {
-    const std::size_t from = std::min(skipped, buffer.iov_len);
-    const std::size_t length = std::min(buffer.iov_len - from, limit - size);
-    skipped -= from;
-    size += length;
-    if (length > 0) wanted.push_back({static_cast<char*>(buffer.iov_base) + from, length});
-  }
-  std::string bytes(size, '\0');
-  const iovec here{bytes.data(), size};
-  if (size > 0 && ::process_vm_readv(id_, &here, 1, wanted.data(), wanted.size(), 0) !=
-                      static_cast<ssize_t>(size)) {
+  const std::vector<iovec> wanted = part_of(buffers, skipped, limit);
+  std::string bytes(size_of(wanted), '\0');
+  const iovec here{bytes.data(), bytes.size()};
+  if (!bytes.empty() &&
+      ::process_vm_readv(id_, &here, 1, wanted.data(), wanted.size(), 0) != std::ssize(bytes)) {
     throw CallError{EFAULT};
   }
   return bytes;
 }
 
-void Thread::write(Address address, std::string_view bytes) const {
-  if (address == 0 || bytes.empty()) return;
+void Thread::scatter(const std::vector<iovec>& buffers, std::size_t skipped,
+                     std::string_view bytes) const {
+  const std::vector<iovec> wanted = part_of(buffers, skipped, bytes.size());
   const iovec here{const_cast<char*>(bytes.data()), bytes.size()};
-  const iovec there{reinterpret_cast<void*>(address), bytes.size()};
-  if (::process_vm_writev(id_, &here, 1, &there, 1, 0) != static_cast<ssize_t>(bytes.size())) {
+  if (!bytes.empty() &&
+      ::process_vm_writev(id_, &here, 1, wanted.data(), wanted.size(), 0) != std::ssize(bytes)) {
     throw CallError{EFAULT};
   }
+}
+
+std::vector<iovec> Thread::read_buffers(Address array, std::size_t count) const {
+  if (count > IOV_MAX) throw CallError{EINVAL};
+  std::vector<iovec> buffers(count);
+  read(array, count * sizeof(iovec))
+      .copy(reinterpret_cast<char*>(buffers.data()), count * sizeof(iovec));
+  return buffers;
+}
+
+void Thread::write(Address address, std::string_view bytes) const {
+  if (address != 0) scatter({{reinterpret_cast<void*>(address), bytes.size()}}, 0, bytes);
 }
 
 Nanoseconds Thread::get_duration(Address address, Nanoseconds unit) const {
@@ -90,7 +114,7 @@ Nanoseconds Thread::get_duration(Address address, Nanoseconds unit) const {
 
 Fd Thread::try_borrow(int descriptor) const {
   const long borrowed = ::syscall(SYS_pidfd_getfd, process_.pidfd.get(), descriptor, 0);
-  if (errno != EBADF) must(borrowed, "pidfd_getfd");
+  if (borrowed < 0 && errno != EBADF) must(borrowed, "pidfd_getfd");
   return Fd(borrowed);
 }
 
@@ -114,7 +138,8 @@ std::string Thread::resolve(int folder, const std::string& path) const {
 }
 
 long Thread::execute(long other_number, const Arguments& other_arguments) {
-  if (std::exchange(call->executed, true)) throw std::logic_error("a call was executed twice");
+  if (std::exchange(call->executed, true))
+    return tracer_.call_again(*this, other_number, other_arguments);
   return tracer_.finish_call(*this, other_number, other_arguments);
 }
 

@@ -7,7 +7,10 @@
 
 #include <array>
 #include <cstring>
+#include <functional>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,13 +20,16 @@
 namespace synchrodb::supervisor {
 
 class Tracer;
+struct SignalFile;
+struct Socket;
 
 using Address = std::uint64_t;
 using Arguments = std::array<std::uint64_t, 6>;
 
 // In every process, for the arguments of calls that the supervisor makes there.
 inline constexpr Address kScratchAddress =
-    SYNCHRODB_VDSO_ADDRESS + SYNCHRODB_CLOCK_PAGE_OFFSET + 0x800;
+    SYNCHRODB_VDSO_ADDRESS + SYNCHRODB_CLOCK_PAGE_OFFSET + 0x100;
+inline constexpr std::size_t kScratchBytes = 0xf00;
 
 inline constexpr std::uint64_t kSyscallInstructionBytes = 2;
 // The kernel's own result for a call that is made again, whatever a signal handler asks for.
@@ -47,11 +53,18 @@ struct Process {
   // A signal for the whole process is pending. Linux prefers the main thread for that, and Python
   // runs its handlers only there, so that thread runs before the others.
   bool main_runs_first = false;
-  // The arguments of its last sigaction(SIGSEGV), as the kernel takes them.
-  std::array<std::uint64_t, 4> segv_action = {};
-  // The signals that its signalfd takes, and the supervisor's end of that.
-  std::uint64_t signalfd_mask = 0;
-  Fd signalfd = {};
+  // The status of waitpid() for a stop or a continuation that nobody has waited for, or 0.
+  int unreported_status = 0;
+  Nanoseconds cpu_time = 0;
+
+  // What a child gets a copy of.
+  struct Heritage {
+    // The arguments of its last sigaction(SIGSEGV), as the kernel takes them.
+    std::array<std::uint64_t, 4> segv_action = {};
+    bool ignores_stopped_children = false;
+    std::vector<std::shared_ptr<SignalFile>> signal_files = {};
+    std::set<long> stopping_calls = {};  // that pass in other processes
+  } heritage = {};
 };
 
 // A system call is attempted again and again, until it need not wait.
@@ -66,12 +79,19 @@ struct CallState {
   Address futex = 0;
   std::uint64_t futex_order = 0;
   bool woken = false;  // by a futex, or by the end of a process
-  bool asked_disk = false;
+  // It tries again whenever a semaphore or a priority-inheriting mutex has changed.
+  bool contends = false;
+  pid_t lock_holder = 0;  // the process whose record lock it waits for
+  // The call goes on with its socket even if another thread closes the descriptor.
+  std::shared_ptr<Socket> socket;
+  Fd near;
+  // A call that waits for the disk: the disk's result, and what turns that into the call's.
+  std::function<long(long)> after_disk;
   std::optional<long> disk_result;
   std::optional<long> answer;  // nothing: the kernel gives the result
 };
 
-// A thread that waits is not run until the deadline, a watched file or wake().
+// A thread that waits is not run until the deadline, a watched file, a condition or wake().
 struct Wait {
   struct File {
     Fd fd;
@@ -80,7 +100,10 @@ struct Wait {
   bool active = false;
   Deadline deadline;
   std::vector<File> files;
+  std::vector<std::function<bool()>> conditions;
 };
+
+std::size_t size_of(const std::vector<iovec>& buffers);
 
 class Thread {
  public:
@@ -97,6 +120,10 @@ class Thread {
   // The first `limit` bytes of the buffers after the first `skipped`.
   std::string gather(const std::vector<iovec>& buffers, std::size_t skipped,
                      std::size_t limit) const;
+  // Fills the buffers after the first `skipped` bytes.
+  void scatter(const std::vector<iovec>& buffers, std::size_t skipped,
+               std::string_view bytes) const;
+  std::vector<iovec> read_buffers(Address array, std::size_t count) const;
   // Address 0 means that the program does not want the value.
   void write(Address address, std::string_view bytes) const;
   template <class Value>
@@ -107,7 +134,7 @@ class Thread {
   }
   template <class Value>
   void put(Address address, const Value& value) const {
-    write(address, {reinterpret_cast<const char*>(&value), sizeof value});
+    write(address, bytes_of(value));
   }
   // A timespec, or with `unit` kMicrosecond a timeval.
   Nanoseconds get_duration(Address address, Nanoseconds unit = 1) const;
@@ -122,7 +149,7 @@ class Thread {
   Arguments arguments() const { return arguments_in(registers); }
   std::uint64_t argument(std::size_t index) const { return arguments().at(index); }
   int integer(std::size_t index) const { return static_cast<int>(argument(index)); }
-  // Has the kernel perform a call that cannot block, at most once. answer() or repeat() follows.
+  // Has the kernel perform a call that cannot block. answer() or repeat() ends the attempts.
   long execute(long other_number, const Arguments& other_arguments);
   long execute() { return execute(number(), arguments()); }
 
@@ -139,6 +166,7 @@ class Thread {
   Attempt wait_until(Deadline deadline);
 
   void watch(Fd file, short events) { wait.files.push_back({std::move(file), events}); }
+  void watch(std::function<bool()> condition) { wait.conditions.push_back(std::move(condition)); }
   void wake() { wait.active = false; }
 
   // ---- Signals, as masks.
@@ -152,6 +180,13 @@ class Thread {
   Wait wait;
   int signal_to_deliver = 0;
   bool may_have_signal = false;
+  std::uint64_t noticed_signals = 0;  // of those that the kernel sends by itself
+  Nanoseconds cpu_time = 0;
+  // The seed decides who runs, so a program can only read these back.
+  struct Scheduling {
+    int nice = 0;
+    int policy = 0;
+  } scheduling;
   bool suspended = false;    // in vfork, or a main thread that has exited before the others
   unsigned empty_polls = 0;  // its latest calls that were polls and found nothing ready
   unsigned spins = 0;        // how often it has been found spinning since its last stop

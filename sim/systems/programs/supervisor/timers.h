@@ -4,6 +4,7 @@
 #include <map>
 
 #include "sim/systems/programs/supervisor/processes.h"
+#include "sim/systems/programs/supervisor/stand_ins.h"
 
 namespace synchrodb::supervisor {
 
@@ -13,8 +14,7 @@ class Timers {
 
   // On the monotonic clock.
   Nanoseconds next_deadline() const;
-  // False: none was due.
-  bool fire_due();
+  void fire_due();
 
   // ---- System calls.
   Attempt alarm(Thread& thread);
@@ -22,31 +22,37 @@ class Timers {
   Attempt interval_timer(Thread& thread);
   // timer_create and timerfd_create.
   Attempt create(Thread& thread);
-  // timer_settime, timer_gettime, timer_delete, timerfd_settime and timerfd_gettime.
+  // timer_settime, timer_gettime, timer_getoverrun, timer_delete, and the first two for a timerfd.
   Attempt control(Thread& thread);
-  // A read of a descriptor that is ready. Nothing: it is no timerfd.
-  std::optional<Attempt> read(Thread& thread, const Fd& file, ino_t inode, Address buffer);
+  // The result of a read. Nothing: the file is no timerfd.
+  std::optional<long> read(const Thread& thread, const struct stat& file,
+                           const std::vector<iovec>& buffers);
 
  private:
   struct Timer {
     clockid_t clock = CLOCK_MONOTONIC;
-    Deadline due = {};
+    pid_t reader = 0;   // for a clock of CPU time, the thread that has named it
+    Deadline due = {};  // on that clock, if it is one of CPU time
     Nanoseconds interval = 0;
+    std::uint64_t expirations = 0;
     // Whom it signals ...
     pid_t process = 0;
     pid_t thread = 0;
     siginfo_t signal = {};
-    // ... or the far end of the socket that stands for the timerfd.
-    Fd far = {};
-    ino_t inode = 0;
-    std::uint64_t expirations = 0;
+    // ... or the timerfd. With TFD_TIMER_CANCEL_ON_SET, it has the offset of the wall clock.
+    std::optional<PipeStandIn> file = {};
+    std::optional<Nanoseconds> wall_offset = {};
+    bool is_cancelled = false;
   };
+  // An interval timer's id is negative, and follows from its process and its kind.
   using Id = int;
 
-  Timer& alarm_of(const Process& process);
+  Timer& interval_timer_of(const Thread& thread, int kind);
   Timer& add(Timer timer);
-  Timer* find_timerfd(ino_t inode);
+  Timer* find_timerfd(const struct stat& file);
   Attempt create_signalling(Thread& thread);
+  // Negative: it is late by so much.
+  Nanoseconds time_left(const Timer& timer) const;
   // False: nobody is left to tell.
   bool fire(Timer& timer);
   itimerspec setting_of(const Timer& timer) const;
@@ -54,7 +60,6 @@ class Timers {
 
   const Clock& clock_;
   Processes& processes_;
-  // An alarm's id is minus its process's.
   std::map<Id, Timer> timers_;
   Id last_id_ = 0;
 };

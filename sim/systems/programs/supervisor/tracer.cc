@@ -177,12 +177,6 @@ bool Tracer::pass_call(const Thread& thread, const user_regs_struct& registers, 
     set_registers(thread, again);
     return true;
   }
-  if (std::ranges::contains(kUninterruptedCalls, static_cast<long>(registers.orig_rax))) {
-    log_.on_call(thread, registers);
-    run_to_call_exit(thread);
-    log_.on_return(thread, result_of_call(thread.id()));
-    return true;
-  }
   if (!log_.traces() || event_message(thread.id()) != kStopsForTrace) return false;
   log_.on_call(thread, registers);
   return true;
@@ -302,20 +296,30 @@ long Tracer::finish_call(Thread& thread, long number, const Arguments& arguments
   return result_of_call(thread.id());
 }
 
+long Tracer::call_at(const Thread& thread, const user_regs_struct& registers) {
+  const std::uint64_t mask = signal_mask(thread);
+  set_signal_mask(thread, ~std::uint64_t{0});
+  set_registers(thread, registers);
+  run_to_call_exit(thread);  // only to its entry
+  run_to_call_exit(thread);
+  set_signal_mask(thread, mask);
+  return result_of_call(thread.id());
+}
+
+long Tracer::call_again(Thread& thread, long number, const Arguments& arguments) {
+  user_regs_struct again = with_call(thread.registers, number, arguments);
+  again.rip -= kSyscallInstructionBytes;
+  return call_at(thread, again);
+}
+
 long Tracer::inject_call(Thread& thread, long number, const Arguments& arguments) {
   constexpr std::uint64_t kSyscallInstruction = 0x050f;
   const Address at = thread.registers.rip;
   const auto code = ptrace_get<std::uint64_t>(PTRACE_PEEKTEXT, thread.id(), at);
-  const std::uint64_t mask = signal_mask(thread);
-  set_signal_mask(thread, ~std::uint64_t{0});
   ptrace_unless_dying(PTRACE_POKETEXT, thread.id(), at, kSyscallInstruction);
-  set_registers(thread, with_call(thread.registers, number, arguments));
-  run_to_call_exit(thread);  // only to its entry
-  run_to_call_exit(thread);
-  const long result = result_of_call(thread.id());
+  const long result = call_at(thread, with_call(thread.registers, number, arguments));
   ptrace_unless_dying(PTRACE_POKETEXT, thread.id(), at, code);
   set_registers(thread, thread.registers);
-  set_signal_mask(thread, mask);
   return result;
 }
 

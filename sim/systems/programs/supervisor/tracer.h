@@ -27,10 +27,6 @@ struct Stop {
   int value = 0;
 };
 
-// A pending signal cuts these calls short, and so would the watchdog's interrupt. They would pass
-// the filter otherwise, so the tracer runs them by itself: their stops take no virtual time.
-inline constexpr std::array<long, 1> kUninterruptedCalls{SYS_getdents64};
-
 // What the filter says of a call that stops only for the trace.
 inline constexpr int kStopsForTrace = 1;
 
@@ -62,6 +58,8 @@ class Tracer {
 
   // At the entry of a call: runs this call instead, to its exit, and gives the result.
   long finish_call(Thread& thread, long number, const Arguments& arguments);
+  // After that: the same with a further call, before which no signal is delivered.
+  long call_again(Thread& thread, long number, const Arguments& arguments);
   // Outside of any call: the same, and leaves the thread as it was.
   long inject_call(Thread& thread, long number, const Arguments& arguments);
 
@@ -92,6 +90,8 @@ class Tracer {
   bool pass_call(const Thread& thread, const user_regs_struct& registers, Watch& watch);
   Stop describe_stop(Thread& thread, int status);
   void run_to_call_exit(const Thread& thread);
+  // `registers` point at a syscall instruction.
+  long call_at(const Thread& thread, const user_regs_struct& registers);
   bool spins(const Thread& thread);
 
   Nanoseconds cpu_limit_;

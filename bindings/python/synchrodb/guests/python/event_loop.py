@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import collections
-import errno
 import signal
 import threading
 from collections.abc import Callable, Iterable
@@ -76,8 +75,8 @@ class Transport(asyncio.Transport):
         if connection.input:
             self._protocol.data_received(connection.take(len(connection.input)))
             self._deliver_soon()
-        elif connection.state == "reset":
-            self._lose(sockets.os_error(errno.ECONNRESET))
+        elif connection.state in sockets.ERRORS:
+            self._lose(sockets.os_error(sockets.ERRORS[connection.state]))
         elif connection.state == "ended" and not self._at_end:
             self._at_end = True
             if not self._protocol.eof_received():
@@ -166,8 +165,8 @@ class Loop(asyncio.BaseEventLoop):
         connection.on_change = changed
         try:
             await answered
-            if connection.state == "refused":
-                raise sockets.os_error(errno.ECONNREFUSED)
+            if connection.state in ("refused", "timed-out"):
+                raise sockets.os_error(sockets.ERRORS[connection.state])
         except BaseException:
             connection.close()
             raise

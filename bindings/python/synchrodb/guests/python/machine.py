@@ -16,7 +16,7 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from .scheduler import scheduler
+from .scheduler import CLOCK_TICK_NS, scheduler
 
 #: The simulated nodes' wall clocks begin at 2026-01-01T00:00:00Z.
 EPOCH_NS = 1_767_225_600 * 10**9
@@ -28,10 +28,12 @@ _seed_generator = random.Random.seed
 
 
 class _Identity:
-    """The process's id and host name. Libraries keep these methods when they are imported."""
+    """The process's id, host name and clocks. Libraries keep these methods from their import."""
 
     def __init__(self) -> None:
         self.number, self.hostname = 0, "app"
+        #: Its monotonic clock minus the run's, and the CPU time that it has used.
+        self.origin = self.cpu_time = 0
         self.readings = 0
 
     def getpid(self) -> int:
@@ -47,15 +49,27 @@ _identity = _Identity()
 
 
 def _monotonic_ns() -> int:
-    return scheduler.read_clock()
+    _identity.readings += 1
+    return scheduler.read_clock() + _identity.origin
+
+
+def _cpu_time_ns() -> int:
+    """Only reading it takes any."""
+    scheduler.read_clock()
+    _identity.cpu_time += CLOCK_TICK_NS
+    return _identity.cpu_time
 
 
 def _time_ns() -> int:
-    return EPOCH_NS + _monotonic_ns() + scheduler.clock_offset
+    return EPOCH_NS + scheduler.read_clock() + scheduler.clock_offset
 
 
 def _monotonic() -> float:
     return _monotonic_ns() / 1e9
+
+
+def _cpu_time() -> float:
+    return _cpu_time_ns() / 1e9
 
 
 def _time() -> float:
@@ -63,6 +77,8 @@ def _time() -> float:
 
 
 def _clock_ns(clock: int) -> int:
+    if clock in (time.CLOCK_PROCESS_CPUTIME_ID, time.CLOCK_THREAD_CPUTIME_ID):
+        return _cpu_time_ns()
     return _time_ns() if clock == time.CLOCK_REALTIME else _monotonic_ns()
 
 
@@ -74,8 +90,8 @@ def _install_clocks() -> None:
     strftime = time.strftime
     vars(time).update(
         time=_time, time_ns=_time_ns, monotonic=_monotonic, monotonic_ns=_monotonic_ns,
-        perf_counter=_monotonic, perf_counter_ns=_monotonic_ns, process_time=_monotonic,
-        process_time_ns=_monotonic_ns, thread_time=_monotonic, thread_time_ns=_monotonic_ns,
+        perf_counter=_monotonic, perf_counter_ns=_monotonic_ns, process_time=_cpu_time,
+        process_time_ns=_cpu_time_ns, thread_time=_cpu_time, thread_time_ns=_cpu_time_ns,
         clock_gettime_ns=_clock_ns, sleep=scheduler.sleep,
         clock_gettime=lambda clock: _clock_ns(clock) / 1e9, gmtime=_now_by_default(time.gmtime),
         localtime=_now_by_default(time.localtime), ctime=_now_by_default(time.ctime),
@@ -109,7 +125,7 @@ def install() -> None:
     vars(os).update(getpid=_identity.getpid, getppid=lambda: _FIRST_PID - 1)
     vars(socket).update(gethostname=_identity.gethostname,
                         getfqdn=lambda name="": name or _identity.gethostname())
-    become(0, 0, "app")
+    become(0, 0, "app", 0)
 
 
 def individuality() -> tuple[Any, ...]:
@@ -117,9 +133,9 @@ def individuality() -> tuple[Any, ...]:
     return _entropy.getstate(), random.getstate(), _identity.readings
 
 
-def become(seed: int, number: int, hostname: str) -> None:
-    """Makes this process the run's `number`-th, with random numbers of its own."""
+def become(seed: int, number: int, hostname: str, origin: int) -> None:
+    """Makes this process the run's `number`-th, with random numbers and a clock of its own."""
     _entropy.seed(seed)
     random.seed()
     scheduler.random.seed()
-    _identity.number, _identity.hostname = number, hostname
+    _identity.number, _identity.hostname, _identity.origin = number, hostname, origin

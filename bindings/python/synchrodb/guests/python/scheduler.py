@@ -19,7 +19,7 @@ from .reports import reporter
 _POLLS_BEFORE_SLEEP = 1_000
 _SHORTEST_WAIT_NS = 1_000
 #: The resolution of `datetime`.
-_CLOCK_TICK_NS = 1_000
+CLOCK_TICK_NS = 1_000
 _SHORTEST_SLEEP = 100e-6
 
 
@@ -143,7 +143,7 @@ class Scheduler:
     def read_clock(self) -> int:
         """Never the same twice, although computing takes no time: programs divide by a duration."""
         self.poll()
-        self._last_reading = max(self.now, self._last_reading) + _CLOCK_TICK_NS
+        self._last_reading = max(self.now, self._last_reading) + CLOCK_TICK_NS
         return self._last_reading
 
     def poll(self, weight: int = 1) -> None:

@@ -104,7 +104,7 @@ def _step(message: tuple[Any, ...], cpu_limit: float, is_service: bool) -> None:
 def serve(descriptor: int, job: dict[str, Any], private: list[str]) -> NoReturn:
     """Runs a job, which may change only the `private` folders, until it ends. The message None asks
     where its threads wait, and ends it."""
-    machine.become(job["seed"], job["number"], job["hostname"])
+    machine.become(job["seed"], job["number"], job["hostname"], job["origin"])
     signal.signal(signal.SIGPROF, _too_long)
     sys.addaudithook(_audit)
     file_guard.guard.begin(private)

@@ -16,8 +16,13 @@ from .scheduler import Strand, scheduler
 #: Looking at a socket takes about as long as reading a clock so many times.
 POLL_WEIGHT = 50
 FIRST_DESCRIPTOR = 1_000_000
-_KEEPALIVE_IDLE_SECONDS = 7_200  # as in Linux
-_TCP_DEFAULTS = {socket.TCP_KEEPINTVL: 75, socket.TCP_KEEPCNT: 9}
+_KEEPALIVE = socket.SOL_SOCKET, socket.SO_KEEPALIVE
+#: The options that limit a connection's patience, in the simulator's order and with Linux's values.
+_LIMITS = {(socket.IPPROTO_TCP, name): usual for name, usual in (
+    (socket.TCP_KEEPIDLE, 7_200), (socket.TCP_KEEPINTVL, 75), (socket.TCP_KEEPCNT, 9),
+    (socket.TCP_USER_TIMEOUT, 0), (socket.TCP_SYNCNT, 6))}
+#: The errors of a connection that is broken, by its state.
+ERRORS = {"reset": errno.ECONNRESET, "refused": errno.ECONNREFUSED, "timed-out": errno.ETIMEDOUT}
 
 _numbers = itertools.count(1)
 #: A program may dial while it holds a pair of sockets, and the tester numbers only the former.
@@ -33,7 +38,7 @@ def os_error(number: int) -> OSError:
 
 
 class Connection:
-    """This end of a TCP connection. `state`: connecting, open, ended, reset, refused or closed."""
+    """This end of a TCP connection. `state`: connecting, open, ended, closed, or in `ERRORS`."""
 
     #: Whether its other end is in this process too.
     is_local = False
@@ -114,7 +119,7 @@ class Socket:
         self.timeout = socket.getdefaulttimeout()
         #: How many files of `makefile` are open. The connection ends with the last of them.
         self._io_refs, self._closed = 0, False
-        self._keeps_alive, self._idle_seconds = False, _KEEPALIVE_IDLE_SECONDS
+        self._options: dict[tuple[int, int], int] = {}
         if family not in (socket.AF_INET, socket.AF_INET6):
             reporter.refuse(f"a socket of the family {getattr(family, 'name', family)}")
         if type != socket.SOCK_STREAM or fileno is not None:
@@ -123,13 +128,13 @@ class Socket:
     def connect(self, address: tuple[Any, ...]) -> None:
         """Waits until the connection is open."""
         self.connection = connection = Connection(*address[:2])
-        if self._keeps_alive:
-            self._tell_keepalive()
+        if self._options:
+            self._tell_limits()
         if self.timeout == 0:
             raise os_error(errno.EINPROGRESS)
         self._wait(lambda: connection.state != "connecting")
-        if connection.state == "refused":
-            raise os_error(errno.ECONNREFUSED)
+        if connection.state in ("refused", "timed-out"):
+            raise os_error(ERRORS[connection.state])
 
     def connect_ex(self, address: tuple[Any, ...]) -> int:
         """As `connect`, but returns the error's number."""
@@ -156,8 +161,8 @@ class Socket:
         """Sends all of it: the buffer has no limit."""
         connection = self._connected()
         self._wait(lambda: connection.state != "connecting")
-        if connection.state in ("reset", "refused"):
-            raise os_error(errno.EPIPE if connection.state == "reset" else errno.ECONNREFUSED)
+        if connection.state in ERRORS:
+            raise os_error(errno.EPIPE if connection.state == "reset" else ERRORS[connection.state])
         connection.write(data)
         return memoryview(data).nbytes
 
@@ -172,8 +177,8 @@ class Socket:
             scheduler.poll(POLL_WEIGHT)
             raise os_error(errno.EAGAIN)
         self._wait(connection.readable)
-        if not connection.input and connection.state in ("reset", "refused"):
-            raise os_error(errno.ECONNRESET if connection.state == "reset" else errno.ECONNREFUSED)
+        if not connection.input and connection.state in ERRORS:
+            raise os_error(ERRORS[connection.state])
         if not flags:
             return connection.take(size)
         if flags & socket.MSG_WAITALL:
@@ -230,32 +235,28 @@ class Socket:
         self.timeout = None if blocking else 0.0
 
     def setsockopt(self, level: int, option: int, value: Any, *_: Any) -> None:
-        """Only those of keepalive have an effect."""
-        if (level, option) == (socket.SOL_SOCKET, socket.SO_KEEPALIVE):
-            self._keeps_alive = bool(value)
-        elif (level, option) == (socket.IPPROTO_TCP, socket.TCP_KEEPIDLE):
-            self._idle_seconds = int(value)
-        else:
-            return
-        self._tell_keepalive()
+        """Only keepalive and the limits of patience have an effect."""
+        if (level, option) == _KEEPALIVE or (level, option) in _LIMITS:
+            is_packed = not isinstance(value, int)
+            self._options[level, option] = int.from_bytes(value[:4], "little") if is_packed else value
+            self._tell_limits()
 
     def getsockopt(self, level: int, option: int, *size: int) -> int:
-        """Its type, and how a connection that did not wait has ended. Other options are refused."""
-        is_refused = self.connection is not None and self.connection.state == "refused"
-        known = {socket.SO_TYPE: self.type, socket.SO_ERROR: errno.ECONNREFUSED * is_refused,
-                 socket.SO_KEEPALIVE: int(self._keeps_alive)}
-        if (level, option) == (socket.IPPROTO_TCP, socket.TCP_KEEPIDLE):
-            return self._idle_seconds
-        if level == socket.IPPROTO_TCP and option in _TCP_DEFAULTS:
-            return _TCP_DEFAULTS[option]
-        if size or level != socket.SOL_SOCKET or option not in known:
+        """These, its type, and how a connection that did not wait has ended. Others are refused."""
+        state = self.connection.state if self.connection else ""
+        known = {(socket.SOL_SOCKET, socket.SO_TYPE): self.type, _KEEPALIVE: 0, **_LIMITS,
+                 (socket.SOL_SOCKET, socket.SO_ERROR): ERRORS.get(state, 0) * (state != "reset"),
+                 **self._options}
+        if size or (level, option) not in known:
             reporter.refuse("socket.getsockopt")
-        return int(known[option])
+        return int(known[level, option])
 
-    def _tell_keepalive(self) -> None:
+    def _tell_limits(self) -> None:
         if self.connection is not None and not self.connection.is_local:
-            reporter.actions.append(("keep_alive", self.connection.number,
-                                     self._keeps_alive * self._idle_seconds))
+            idle, *others = (self._options.get(*each) for each in _LIMITS.items())
+            numbers = [idle if self._options.get(_KEEPALIVE) else 0, *others, 0]
+            reporter.actions.append(("set_limits", self.connection.number,
+                                     " ".join(map(str, numbers)).encode()))
 
     def bind(self, *_: Any) -> None:
         """Simulated connections have no local address."""

@@ -9,4 +9,7 @@ struct ClockPage {
   long now;          /* The monotonic clock, in nanoseconds. */
   long wall_offset;  /* Added to it for the time of day. */
   long end_of_slice; /* A thread that reads a later time lets the others run. */
+  /* Subtracted from `now` for the CPU time of the thread that runs, and of its process. */
+  long thread_idle;
+  long process_idle;
 };

@@ -17,11 +17,18 @@ static long read_clock(clockid_t clock) {
     long call = SYS_sched_yield;
     __asm__ volatile("syscall" : "+a"(call) : : "rcx", "r11", "memory");
   }
+  if (clock == CLOCK_THREAD_CPUTIME_ID) return page->now - page->thread_idle;
+  if (clock == CLOCK_PROCESS_CPUTIME_ID) return page->now - page->process_idle;
   const int wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;
   return page->now + (wall ? page->wall_offset : 0);
 }
 
 int __vdso_clock_gettime(clockid_t clock, struct timespec* time) {
+  if (clock < 0 || (clock > CLOCK_BOOTTIME && clock != CLOCK_TAI)) {
+    long call = SYS_clock_gettime;
+    __asm__ volatile("syscall" : "+a"(call) : "D"(clock), "S"(time) : "rcx", "r11", "memory");
+    return (int)call;
+  }
   const long now = read_clock(clock);
   time->tv_sec = now / kNanosecondsPerSecond;
   time->tv_nsec = now % kNanosecondsPerSecond;

@@ -1,88 +1,19 @@
-// Making, naming and connecting sockets. TCP is simulated. Unix sockets are real, within the
-// machine, and so are UDP and netlink, in a namespace that has no network.
+// Making, naming, connecting and closing sockets. TCP and UDP are imitated. Unix sockets are real,
+// within the machine, and so is netlink.
 #include <fcntl.h>
 #include <linux/netlink.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/syscall.h>
+#include <sys/un.h>
 
 #include "sim/systems/programs/supervisor/calls.h"
-#include "sim/systems/programs/supervisor/machine.h"
-#include "sim/systems/programs/supervisor/socket_pair.h"
+#include "sim/systems/programs/supervisor/handlers/transfers.h"
 
 namespace synchrodb::supervisor {
 namespace {
 
-using SocketState = TcpSocket::State;
-
-// The socket that a call's first argument names.
-struct NamedSocket {
-  NamedSocket(Machine& machine, const Thread& thread) : near(thread.borrow(thread.integer(0))) {
-    const struct stat status = near.status();
-    if (!S_ISSOCK(status.st_mode)) throw CallError{ENOTSOCK};
-    tcp = machine.network.find(status.st_ino);
-  }
-
-  Fd near;
-  TcpSocket* tcp;  // null: the kernel's own
-};
-
-Endpoint endpoint_argument(const Thread& thread) {
-  if (static_cast<socklen_t>(thread.argument(2)) < sizeof(sockaddr_in)) throw CallError{EINVAL};
-  const auto address = thread.get<sockaddr_in>(thread.argument(1));
-  if (address.sin_family != AF_INET) throw CallError{EAFNOSUPPORT};
-  return {ntohl(address.sin_addr.s_addr), ntohs(address.sin_port)};
-}
-
-// Fills a buffer whose size the program gives and gets back.
-template <class Value>
-void put_sized(const Thread& thread, Address buffer, Address size, const Value& value) {
-  if (buffer == 0) return;
-  const auto room = std::min<socklen_t>(thread.get<socklen_t>(size), sizeof value);
-  thread.write(buffer, {reinterpret_cast<const char*>(&value), room});
-  thread.put(size, room);
-}
-
-void put_endpoint(const Thread& thread, Endpoint endpoint) {
-  const sockaddr_in address{AF_INET, htons(endpoint.port), {htonl(endpoint.address)}, {}};
-  put_sized(thread, thread.argument(1), thread.argument(2), address);
-}
-
-// The options that the Unix socket beneath keeps for us.
-bool is_kept_by_kernel(int level, int name) {
-  return level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO || name == SO_TYPE ||
-                                 name == SO_RCVBUF || name == SO_RCVLOWAT);
-}
-
-int option_value(TcpSocket& socket, int level, int name) {
-  switch (level == SOL_SOCKET ? name : 0) {
-    case SO_ERROR:
-      return std::exchange(socket.error, 0);
-    case SO_DOMAIN:
-      return AF_INET;
-    case SO_PROTOCOL:
-      return IPPROTO_TCP;
-    case SO_ACCEPTCONN:
-      return socket.state == SocketState::kListening ? 1 : 0;
-    case SO_SNDBUF:
-      return 2 * kSocketBufferBytes;
-    default:
-      const auto found = socket.options.find({level, name});
-      return found == socket.options.end() ? 0 : found->second;
-  }
-}
-
-// The kernel has such a socket, but no network beneath it.
-bool is_udp_address(const Thread& thread) {
-  return thread.get<sa_family_t>(thread.argument(1)) == AF_INET;
-}
-
-Attempt attempt_udp(Machine& machine, Thread& thread) {
-  const long result = thread.execute();
-  if (result != -EADDRNOTAVAIL && result != -ENETUNREACH) return thread.answer(result);
-  return machine.refusals.refuse(thread, Refusal::kProbe, "UDP", static_cast<int>(-result));
-}
+using SocketState = Socket::State;
 
 // The real machine may have a server at that path. The C library looks for some by itself.
 [[noreturn]] void refuse_unix_socket(Machine& machine, const Thread& thread,
@@ -93,7 +24,74 @@ Attempt attempt_udp(Machine& machine, Thread& thread) {
   throw CallError{error};
 }
 
+// `near` of the call must show the result.
+Attempt settle_and_answer(Thread& thread, long result) {
+  thread.call->socket->settle(thread.call->near);
+  return thread.answer(result);
+}
+
+// The stand-in of a socket that has failed to connect has hung up for good, so the descriptor gets
+// a new socket with the same options.
+void renew(Machine& machine, Thread& thread) {
+  CallState& call = *thread.call;
+  const SocketPointer fresh = machine.network.table.add(call.socket->family, SOCK_STREAM);
+  fresh->options = call.socket->options;
+  const bool closes_on_exec =
+      thread.execute(SYS_fcntl, {thread.argument(0), F_GETFD}) == FD_CLOEXEC;
+  const auto descriptor = static_cast<std::uint64_t>(
+      machine.network.table.attach(*fresh, thread, call.near.flags() & O_NONBLOCK));
+  thread.execute(SYS_dup3, {descriptor, thread.argument(0), closes_on_exec ? O_CLOEXEC : 0U});
+  thread.execute(SYS_close, {descriptor});
+  const Endpoint bound = std::exchange(call.socket, fresh)->bound;
+  call.near = thread.borrow(thread.integer(0));
+  if (bound.port != 0) machine.network.table.bind(*fresh, fresh->bound = bound);
+}
+
+// Programs connect a UDP socket to any outside address in order to learn their own.
+Attempt connect_udp(Machine& machine, Thread& thread, Socket& socket) {
+  if (thread.get<sa_family_t>(thread.argument(1)) == AF_UNSPEC) {
+    Udp::disconnect(socket);
+  } else {
+    machine.network.udp.connect(
+        socket, read_target(machine, thread, socket, thread.argument(1), thread.argument(2)));
+  }
+  return thread.answer(0);
+}
+
 }  // namespace
+
+bool find_socket(Machine& machine, Thread& thread) {
+  CallState& call = *thread.call;
+  if (call.socket) return true;
+  Fd file = thread.borrow(thread.integer(0));
+  call.socket = machine.network.table.find(file.status());
+  if (call.socket) call.near = std::move(file);
+  return call.socket != nullptr;
+}
+
+Endpoint read_target(Machine& machine, const Thread& thread, const Socket& socket, Address address,
+                     std::uint64_t size) {
+  const std::optional<Endpoint> target = read_endpoint(thread, address, size, socket.family);
+  if (!socket.is_udp && thread.get<sa_family_t>(address) != socket.family)
+    throw CallError{socket.family == AF_INET6 ? EINVAL : EAFNOSUPPORT};
+  if (target && !target->is_v6 && socket.options.is_on(IPPROTO_IPV6, IPV6_V6ONLY))
+    throw CallError{ENETUNREACH};
+  if (target && (socket.is_udp || target->address == INADDR_ANY || is_loopback(target->address)))
+    return *target;
+  machine.refusals.record(thread, Refusal::kProbe,
+                          target ? "a connection to " + sim::format_address(target->address)
+                                 : "IPv6 beyond the machine",
+                          ENETUNREACH);
+  throw CallError{ENETUNREACH};
+}
+
+void put_sized(const Thread& thread, Address buffer, Address size, std::string_view value) {
+  if (buffer == 0) return;
+  const int room = thread.get<int>(size);
+  if (room < 0) throw CallError{EINVAL};
+  thread.write(buffer, value.substr(0, static_cast<std::size_t>(room)));
+  thread.put(size, static_cast<socklen_t>(value.size()));
+}
 
 // A read-only mount does not keep a program from connecting to a socket on it.
 void check_unix_address(Machine& machine, const Thread& thread, Address address,
@@ -124,137 +122,155 @@ Attempt socket_call(Machine& machine, Thread& thread) {
   if (family == AF_UNIX || (family == AF_NETLINK && protocol == NETLINK_ROUTE)) {
     return thread.proceed();
   }
-  if (family != AF_INET) {
-    const std::string what =
-        family == AF_INET6 ? "IPv6" : "sockets of the family " + std::to_string(family);
+  // Without this netlink, `ss` reads /proc/net.
+  if (family == AF_NETLINK && protocol == NETLINK_SOCK_DIAG)
+    return machine.refusals.refuse(thread, Refusal::kHabit, "sock_diag", EPROTONOSUPPORT);
+  if (family != AF_INET && family != AF_INET6) {
+    const std::string what = "sockets of the family " + std::to_string(family);
     return machine.refusals.refuse(thread, Refusal::kProbe, what, EAFNOSUPPORT);
   }
-  if (type == SOCK_DGRAM) return thread.proceed();
-  if (type != SOCK_STREAM || (protocol != 0 && protocol != IPPROTO_TCP)) {
+  const int usual = type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
+  if ((type != SOCK_STREAM && type != SOCK_DGRAM) || (protocol != 0 && protocol != usual)) {
     // Go tries multipath TCP for every listener.
     const Refusal kind = protocol == IPPROTO_MPTCP ? Refusal::kHabit : Refusal::kProbe;
-    return machine.refusals.refuse(thread, kind, "sockets other than TCP's", EPROTONOSUPPORT);
+    return machine.refusals.refuse(thread, kind, "sockets other than of TCP and UDP",
+                                   EPROTONOSUPPORT);
   }
-  return thread.answer(machine.network.attach(machine.network.add({}), thread, thread.integer(1)));
+  SocketTable& table = machine.network.table;
+  const SocketPointer socket = table.add(family, type);
+  try {
+    return thread.answer(table.attach(*socket, thread, thread.integer(1)));
+  } catch (const CallError&) {
+    table.remove(*socket);
+    throw;
+  }
 }
 
 Attempt bind_call(Machine& machine, Thread& thread) {
-  const NamedSocket socket(machine, thread);
-  if (socket.tcp == nullptr) {
-    if (!is_udp_address(thread)) return thread.proceed();
-    if (endpoint_argument(thread).port != 0) {
-      machine.refusals.record(thread, Refusal::kUdpPort, "UDP");
-    }
-    return attempt_udp(machine, thread);
+  if (!find_socket(machine, thread)) return thread.proceed();
+  machine.network.notice_closes();
+  Socket& socket = *thread.call->socket;
+  const auto local = read_endpoint(thread, thread.argument(1), thread.argument(2), socket.family);
+  if (!local) return thread.answer(-EADDRNOTAVAIL);
+  if (socket.state != SocketState::kNew || socket.local.port != 0) return thread.answer(-EINVAL);
+  if (!machine.network.table.is_own(local->address) && !is_loopback(local->address)) {
+    const std::string what = "the address " + sim::format_address(local->address);
+    return machine.refusals.refuse(thread, Refusal::kProbe, what, EADDRNOTAVAIL);
   }
-  machine.network.bind(*socket.tcp, endpoint_argument(thread));
+  socket.is_udp ? machine.network.udp.bind(socket, *local)
+                : machine.network.table.bind(socket, *local);
+  socket.bound = socket.local;
   return thread.answer(0);
 }
 
 Attempt listen_call(Machine& machine, Thread& thread) {
-  const NamedSocket socket(machine, thread);
   // Connecting to a Unix socket whose backlog is full would wait in the kernel.
-  if (socket.tcp == nullptr)
+  if (!find_socket(machine, thread))
     return thread.answer(thread.execute(SYS_listen, {thread.argument(0), SOMAXCONN}));
-  machine.network.listen(*socket.tcp);
-  return thread.answer(0);
+  if (thread.call->socket->is_udp) return thread.answer(-EOPNOTSUPP);
+  machine.network.tcp.listen(*thread.call->socket, thread.integer(1));
+  return settle_and_answer(thread, 0);
 }
 
 Attempt connect_call(Machine& machine, Thread& thread) {
-  machine.network.forward();  // a listener may have been closed a moment ago
-  NamedSocket socket(machine, thread);
-  if (socket.tcp == nullptr) {
+  if (!find_socket(machine, thread)) {
     check_unix_address(machine, thread, thread.argument(1), thread.argument(2));
-    return is_udp_address(thread) ? attempt_udp(machine, thread) : thread.proceed();
+    return thread.proceed();
   }
-  TcpSocket& tcp = *socket.tcp;
-  const bool begins = tcp.state == SocketState::kNew;
-  if (begins) {
-    const Endpoint remote = endpoint_argument(thread);
-    if (!Network::reaches(remote.address)) {
-      const std::string what = "a connection to " + sim::format_address(remote.address);
-      return machine.refusals.refuse(thread, Refusal::kProbe, what, ENETUNREACH);
-    }
-    machine.network.connect(tcp, socket.near, remote);
+  CallState& call = *thread.call;
+  if (call.socket->is_udp) return connect_udp(machine, thread, *call.socket);
+  machine.network.notice_closes();
+  if (call.socket->may_connect_again) renew(machine, thread);
+  Socket& socket = *call.socket;
+  const bool blocks = call.near.blocking();
+  if (socket.state == SocketState::kNew) {
+    machine.network.tcp.connect(
+        socket, read_target(machine, thread, socket, thread.argument(1), thread.argument(2)));
+    if (!blocks) return settle_and_answer(thread, -EINPROGRESS);
   }
-  if (begins && !socket.near.blocking()) return thread.answer(-EINPROGRESS);
-  switch (tcp.state) {
-    case SocketState::kConnecting:
-      if (!socket.near.blocking()) return thread.answer(-EALREADY);
-      return wait_for_file(machine, thread, std::move(socket.near), POLLOUT);
-    case SocketState::kBroken:
-      if (tcp.error != 0) return thread.answer(-std::exchange(tcp.error, 0));
-      if (!socket.near.blocking()) return thread.answer(-ECONNABORTED);
-      return machine.refusals.refuse(thread, Refusal::kCall,
-                                     "connecting a socket again after a failure", ECONNABORTED);
-    default:
-      return thread.answer(std::exchange(tcp.connect_has_returned, true) ? -EISCONN : 0);
+  if (socket.state == SocketState::kListening || socket.connect_has_returned)
+    return thread.answer(-EISCONN);
+  if (socket.state == SocketState::kConnecting) {
+    socket.settle(call.near);
+    return blocks ? wait_for_socket(machine, thread, call.socket, POLLOUT)
+                  : thread.answer(-EALREADY);
   }
+  socket.connect_has_returned = socket.state == SocketState::kOpen;
+  socket.may_connect_again = !socket.connect_has_returned;
+  if (socket.connect_has_returned) return thread.answer(0);
+  return settle_and_answer(thread,
+                           socket.error != 0 ? -std::exchange(socket.error, 0) : -ECONNABORTED);
 }
 
 Attempt accept_call(Machine& machine, Thread& thread) {
-  NamedSocket socket(machine, thread);
-  if (socket.tcp != nullptr && !socket.tcp->backlog.empty()) {
-    const int flags = thread.number() == SYS_accept4 ? thread.integer(3) : 0;
-    const auto [descriptor, peer] = machine.network.accept(*socket.tcp, socket.near, thread, flags);
-    put_endpoint(thread, peer);
-    machine.refusals.on_input(thread);
-    return thread.answer(descriptor);
+  if (!find_socket(machine, thread)) {
+    Fd file = thread.borrow(thread.integer(0));
+    if (!file.blocking() || file.ready(POLLIN) != 0) return thread.proceed();
+    return wait_for_file(machine, thread, std::move(file), POLLIN);
   }
-  // A TCP socket is then ready only if it has been shut down, and the kernel answers EINVAL.
-  const bool listens = socket.tcp == nullptr || socket.tcp->state == SocketState::kListening;
-  if (!listens || socket.near.ready(POLLIN) != 0) return thread.proceed();
-  if (!socket.near.blocking()) return thread.answer(-EAGAIN);
-  return wait_for_file(machine, thread, std::move(socket.near), POLLIN);
+  CallState& call = *thread.call;
+  Socket& listener = *call.socket;
+  if (listener.state != SocketState::kListening)
+    return thread.answer(listener.is_udp ? -EOPNOTSUPP : -EINVAL);
+  if (listener.backlog.empty()) {
+    return call.near.blocking() ? wait_for_socket(machine, thread, call.socket, POLLIN)
+                                : thread.answer(-EAGAIN);
+  }
+  const SocketPointer accepted = listener.backlog.front();
+  const int flags = thread.number() == SYS_accept4 ? thread.integer(3) : 0;
+  const long descriptor = machine.network.table.attach(*accepted, thread, flags);
+  machine.network.tcp.pop_backlog(listener);
+  put_sized(thread, thread.argument(1), thread.argument(2),
+            bytes_of(accepted->remote, accepted->family));
+  machine.refusals.on_input(thread);
+  return settle_and_answer(thread, descriptor);
 }
 
 Attempt name_call(Machine& machine, Thread& thread) {
-  const NamedSocket socket(machine, thread);
-  if (socket.tcp == nullptr) return thread.proceed();
+  if (!find_socket(machine, thread)) return thread.proceed();
+  const Socket& socket = *thread.call->socket;
   const bool own = thread.number() == SYS_getsockname;
-  if (!own && socket.tcp->state != SocketState::kOpen) return thread.answer(-ENOTCONN);
-  put_endpoint(thread, own ? socket.tcp->local : socket.tcp->remote);
+  if (!own && socket.state != SocketState::kOpen) return thread.answer(-ENOTCONN);
+  put_sized(thread, thread.argument(1), thread.argument(2),
+            bytes_of(own ? socket.local : socket.remote, socket.family));
   return thread.answer(0);
 }
 
-// The far end shows a shutdown, and later writes must meet with it in the kernel.
 Attempt shutdown_call(Machine& machine, Thread& thread) {
-  const NamedSocket socket(machine, thread);
-  if (socket.tcp != nullptr) socket.tcp->has_buffered_output = true;
-  return thread.proceed();
+  if (!find_socket(machine, thread)) return thread.proceed();
+  Socket& socket = *thread.call->socket;
+  const int how = thread.integer(1);
+  if (how < SHUT_RD || how > SHUT_RDWR) return thread.answer(-EINVAL);
+  if (!socket.is_udp) {
+    machine.network.notice_closes();
+    machine.network.tcp.shut_down(socket, how);
+    return settle_and_answer(thread, 0);
+  }
+  socket.input_has_ended = socket.input_has_ended || how != SHUT_WR;
+  socket.output_has_ended = socket.output_has_ended || how != SHUT_RD;
+  return settle_and_answer(thread, socket.state == SocketState::kOpen ? 0 : -ENOTCONN);
 }
 
-Attempt getsockopt_call(Machine& machine, Thread& thread) {
-  const NamedSocket socket(machine, thread);
-  const int level = thread.integer(1);
-  const int name = thread.integer(2);
-  if (socket.tcp == nullptr || is_kept_by_kernel(level, name)) return thread.proceed();
-  if (level == IPPROTO_TCP && name == TCP_INFO) {
-    tcp_info info{};
-    info.tcpi_state = socket.tcp->state == SocketState::kOpen ? TCP_ESTABLISHED : TCP_CLOSE;
-    put_sized(thread, thread.argument(3), thread.argument(4), info);
-  } else {
-    put_sized(thread, thread.argument(3), thread.argument(4),
-              option_value(*socket.tcp, level, name));
+// Only in a process that has set a time for SO_LINGER.
+Attempt close_call(Machine& machine, Thread& thread) {
+  CallState& call = *thread.call;
+  if (call.first) {
+    if (!find_socket(machine, thread)) return thread.proceed();
+    const Nanoseconds time = call.socket->linger_time().value_or(0);
+    if (time <= 0 || call.socket->is_udp) return thread.proceed();
+    call.deadline = machine.clock.after(time);
+    call.near = Fd();
+    thread.execute();
+    call.socket->may_linger = true;
+    machine.network.notice_closes();
+    call.socket->may_linger = false;
   }
-  return thread.answer(0);
-}
-
-Attempt setsockopt_call(Machine& machine, Thread& thread) {
-  const NamedSocket socket(machine, thread);
-  const std::pair option{thread.integer(1), thread.integer(2)};
-  if (socket.tcp == nullptr || is_kept_by_kernel(option.first, option.second)) {
-    return thread.proceed();
+  thread.watch([socket = call.socket] { return !Tcp::is_delivering(*socket); });
+  if (Tcp::is_delivering(*call.socket) && !machine.clock.passed(call.deadline) &&
+      !thread.is_interrupted()) {
+    return thread.wait_until(call.deadline);
   }
-  int value = thread.integer(4) >= int{sizeof value} ? thread.get<int>(thread.argument(3)) : 0;
-  if (option == std::pair<int, int>{SOL_SOCKET, SO_LINGER} && value != 0) {
-    value = thread.get<linger>(thread.argument(3)).l_linger == 0 ? 1 : 0;
-  }
-  socket.tcp->options[option] = value;
-  if (option == std::pair<int, int>{SOL_SOCKET, SO_KEEPALIVE} ||
-      option == std::pair<int, int>{IPPROTO_TCP, TCP_KEEPIDLE}) {
-    machine.network.report_keepalive(*socket.tcp);
-  }
+  machine.network.tcp.stop_lingering(*call.socket);
   return thread.answer(0);
 }
 

@@ -1,4 +1,4 @@
-// Reading and writing.
+// Reading and writing files, pipes, devices and the kernel's own sockets.
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/ioctl.h>
@@ -10,59 +10,28 @@
 #include <climits>
 
 #include "sim/systems/programs/supervisor/calls.h"
-#include "sim/systems/programs/supervisor/guest/embedded.h"
-#include "sim/systems/programs/supervisor/machine.h"
-#include "sim/systems/programs/supervisor/netlink.h"
+#include "sim/systems/programs/supervisor/handlers/transfers.h"
+#include "sim/systems/programs/supervisor/network/netlink.h"
+#include "sim/systems/programs/supervisor/terminals.h"
 
 namespace synchrodb::supervisor {
 namespace {
 
 // A longer write is a short one.
 constexpr std::size_t kMaxFileWriteBytes = 256 << 20;
-constexpr off_t kMaxFileBytes = off_t{2} << 30;
 constexpr std::size_t kMaxRandomBytes = 1 << 20;
 constexpr std::size_t kPieceBytes = 256 << 10;
+// The rest of a message that a program peeks at is looked for so often.
+constexpr Nanoseconds kPeekInterval = kMillisecond;
 
-bool has_message(const Thread& thread) {
-  return thread.number() == SYS_recvmsg || thread.number() == SYS_sendmsg;
+bool may_block(const Transfer& transfer, const Fd& file) {
+  return (transfer.message_flags & MSG_DONTWAIT) == 0 && (transfer.file_flags & RWF_NOWAIT) == 0 &&
+         file.blocking();
 }
 
-std::vector<iovec> buffers_of(const Thread& thread) {
-  const long call = thread.number();
-  Address array = thread.argument(1);
-  std::size_t count = thread.argument(2);
-  if (has_message(thread)) {
-    const auto message = thread.get<msghdr>(thread.argument(1));
-    array = reinterpret_cast<Address>(message.msg_iov);
-    count = message.msg_iovlen;
-  } else if (call != SYS_readv && call != SYS_writev && call != SYS_pwritev) {
-    return {{reinterpret_cast<void*>(array), count}};
-  }
-  if (count > IOV_MAX) throw CallError{EINVAL};
-  std::vector<iovec> buffers(count);
-  thread.read(array, count * sizeof(iovec))
-      .copy(reinterpret_cast<char*>(buffers.data()), count * sizeof(iovec));
-  return buffers;
-}
-
-std::size_t size_of(const std::vector<iovec>& buffers) {
-  std::size_t size = 0;
-  for (const iovec& buffer : buffers) size += std::min<std::size_t>(buffer.iov_len, INT_MAX);
-  return size;
-}
-
-int message_flags(const Thread& thread) {
-  const bool plain = thread.number() == SYS_recvfrom || thread.number() == SYS_sendto;
-  return plain ? thread.integer(3) : has_message(thread) ? thread.integer(2) : 0;
-}
-
-bool may_block(const Thread& thread, const Fd& file) {
-  return (message_flags(thread) & MSG_DONTWAIT) == 0 && file.blocking();
-}
-
-Attempt give_entropy(Machine& machine, Thread& thread, iovec buffer) {
-  const std::size_t size = std::min(buffer.iov_len, kMaxRandomBytes);
-  thread.write(reinterpret_cast<Address>(buffer.iov_base), machine.entropy.bytes(size));
+Attempt give_entropy(Machine& machine, Thread& thread, const std::vector<iovec>& buffers) {
+  const std::size_t size = std::min(size_of(buffers), kMaxRandomBytes);
+  thread.scatter(buffers, 0, machine.entropy.bytes(size));
   return thread.answer(static_cast<long>(size));
 }
 
@@ -85,234 +54,203 @@ bool is_stream(const Fd& file) {
 }
 
 // With MSG_WAITALL the kernel would wait for the rest, so the supervisor receives it in pieces.
-Attempt receive_all(const Machine& machine, Thread& thread, Fd file) {
+Attempt receive_all(const Machine& machine, Thread& thread, const Transfer& transfer, Fd file) {
   std::size_t& received = thread.call->transferred;
-  std::string piece(std::min(thread.argument(2) - received, kPieceBytes), '\0');
+  const std::size_t wanted = size_of(transfer.buffers);
+  const bool is_whole = readable_bytes(file) >= wanted || (file.ready(POLLRDHUP) & POLLRDHUP) != 0;
+  if (received == 0 && is_whole) return thread.proceed();
+  if ((transfer.message_flags & MSG_PEEK) != 0) {
+    return thread.is_interrupted() ? thread.restart_or_interrupt()
+                                   : thread.wait_until(machine.clock.after(kPeekInterval));
+  }
+  std::string piece(std::min(wanted - received, kPieceBytes), '\0');
   const long got = ::recv(file.get(), piece.data(), piece.size(), MSG_DONTWAIT);
   if (got < 0 && received == 0) return thread.answer(-errno);
   piece.resize(static_cast<std::size_t>(std::max(got, 0L)));
-  thread.write(thread.argument(1) + received, piece);
+  thread.scatter(transfer.buffers, received, piece);
   received += piece.size();
-  if (piece.empty() || received == thread.argument(2))
-    return thread.answer(static_cast<long>(received));
+  if (transfer.header != 0) {
+    thread.put(transfer.header + offsetof(msghdr, msg_controllen), std::size_t{0});
+    thread.put(transfer.header + offsetof(msghdr, msg_flags), 0);
+  }
+  thread.put(transfer.name_size_at, socklen_t{0});
+  if (piece.empty() || received == wanted) return thread.answer(static_cast<long>(received));
   return wait_for_file(machine, thread, std::move(file), POLLIN);
 }
 
-// A broken connection reports its error once, after what had arrived before.
-bool report_socket_error(TcpSocket& socket, Thread& thread, const Fd& near) {
-  if (socket.error == 0) return false;
-  int own_error = 0;  // the kernel's, for the closed far end
-  socklen_t size = sizeof own_error;
-  ::getsockopt(near.get(), SOL_SOCKET, SO_ERROR, &own_error, &size);
-  thread.answer(-std::exchange(socket.error, 0));
-  return true;
+// All of a file is in memory, though a tmpfs does not take RWF_NOWAIT.
+Attempt transfer_in_kernel(Thread& thread, const Transfer& transfer) {
+  if ((transfer.file_flags & RWF_NOWAIT) == 0) return thread.proceed();
+  Arguments arguments = thread.arguments();
+  arguments[5] &= ~std::uint64_t{RWF_NOWAIT};
+  return thread.answer(thread.execute(thread.number(), arguments));
 }
 
-Attempt write_file(Machine& machine, Thread& thread, Fd file, const struct stat& status) {
-  const int flags = file.flags();
+Attempt write_file(Machine& machine, Thread& thread, const Transfer& transfer, Fd file,
+                   const struct stat& status) {
+  constexpr off_t kMaxFileBytes = off_t{2} << 30;
+  constexpr int kKnownFlags = RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT | RWF_APPEND;
   if (status.st_blocks * S_BLKSIZE > kMaxFileBytes) throw GaveUp("floods a file in memory");
-  if ((flags & O_ACCMODE) == O_RDONLY) return thread.proceed();
-  if (machine.disk.id_of(status) == 0) {
-    if ((flags & O_DSYNC) != 0) record_sync_elsewhere(machine, thread, status);
-    machine.disk.set_changed_at(status, machine.clock.wall());
-    return thread.proceed();
+  const int flags = write_flags(file, transfer.file_flags);
+  const bool is_send = thread.number() == SYS_sendto || thread.number() == SYS_sendmsg;
+  if ((flags & O_ACCMODE) == O_RDONLY || is_send) return thread.proceed();
+  if ((flags & O_DIRECT) != 0) check_alignment(file, transfer);
+  if (machine.disk.id_of(status) == 0 && (flags & O_DSYNC) == 0) {
+    machine.disk.touch(status);
+    return transfer_in_kernel(thread, transfer);
   }
-  if (machine.disk.busy()) return machine.disk.wait_until_free(thread);
-  const bool positioned = thread.number() == SYS_pwrite64 || thread.number() == SYS_pwritev;
-  const std::int64_t offset = (flags & O_APPEND) != 0 ? status.st_size
-                              : positioned ? static_cast<std::int64_t>(thread.argument(3))
-                                           : ::lseek(file.get(), 0, SEEK_CUR);
-  std::string bytes = thread.gather(buffers_of(thread), 0, kMaxFileWriteBytes);
-  if (offset < 0 || bytes.empty()) return thread.proceed();
-  return machine.disk.write(thread, std::move(file), offset, std::move(bytes), !positioned);
+  if ((transfer.file_flags & ~kKnownFlags) != 0) {
+    return machine.refusals.refuse(thread, Refusal::kProbe, "a flag of pwritev2", EOPNOTSUPP);
+  }
+  std::string bytes = thread.gather(transfer.buffers, 0, kMaxFileWriteBytes);
+  write_to_file(machine, thread, {std::move(file), flags, transfer.offset, std::move(bytes)},
+                when_done(machine, thread));
+  return attempt_call(machine, thread);
 }
 
 // A long write could block halfway, so the supervisor makes it in pieces.
-Attempt write_blocking(const Machine& machine, Thread& thread, Fd file) {
+Attempt write_blocking(const Machine& machine, Thread& thread, const Transfer& transfer, Fd file) {
   std::size_t& written = thread.call->transferred;
   const short ready = file.ready(POLLOUT);
   if (ready == 0) return wait_for_file(machine, thread, std::move(file), POLLOUT);
-  const std::vector<iovec> buffers = buffers_of(thread);
+  const std::size_t size = size_of(transfer.buffers);
   const bool passes_descriptors =
-      has_message(thread) && thread.get<msghdr>(thread.argument(1)).msg_controllen != 0;
-  if (written == 0 && (ready != POLLOUT || size_of(buffers) <= PIPE_BUF || passes_descriptors ||
-                       !is_stream(file))) {
+      transfer.header != 0 && thread.get<msghdr>(transfer.header).msg_controllen != 0;
+  if (written == 0 && (ready != POLLOUT || size <= PIPE_BUF || !is_stream(file)))
     return thread.proceed();
+  long sent = 0;
+  if (written == 0 && passes_descriptors) {
+    sent = thread.execute(
+        SYS_sendmsg, {thread.argument(0), thread.argument(1), thread.argument(2) | MSG_DONTWAIT});
+  } else {
+    sent = file.write_without_waiting(thread.gather(transfer.buffers, written, kPieceBytes));
   }
-  const long sent = file.write_without_waiting(thread.gather(buffers, written, kPieceBytes));
   if (sent < 0 && sent != -EAGAIN) {
     return thread.answer(written > 0 ? static_cast<long>(written) : sent);
   }
   written += static_cast<std::size_t>(std::max(sent, 0L));
-  if (written == size_of(buffers)) return thread.answer(static_cast<long>(written));
+  if (written == size) return thread.answer(static_cast<long>(written));
   return wait_for_file(machine, thread, std::move(file), POLLOUT);
 }
 
-void check_destination(Machine& machine, const Thread& thread) {
-  Address address = thread.number() == SYS_sendto ? thread.argument(4) : 0;
-  std::uint64_t size = thread.argument(5);
-  if (thread.number() == SYS_sendmsg) {
-    const auto message = thread.get<msghdr>(thread.argument(1));
-    address = reinterpret_cast<Address>(message.msg_name);
-    size = message.msg_namelen;
-  }
-  if (address == 0 || static_cast<socklen_t>(size) < sizeof(sa_family_t)) return;
-  check_unix_address(machine, thread, address, size);
-  if (thread.get<sa_family_t>(address) == AF_INET) {
-    machine.refusals.record(thread, Refusal::kProbe, "UDP", ENETUNREACH);
-    machine.refusals.record(thread, Refusal::kDatagram, "UDP");
-  }
-}
-
-// An answer of the name server is part of a program's start.
-void note_input(Machine& machine, const Thread& thread, const Fd& file, const TcpSocket* socket) {
-  constexpr std::uint16_t kNameServerPort = 53;
-  const bool counts =
-      socket != nullptr ? socket->remote.port != kNameServerPort : thread.integer(0) == 0;
-  const bool is_first_from_others =
-      socket != nullptr && socket->loopback_peer == 0 && !machine.has_read_from_others;
-  const bool matters = is_first_from_others || machine.refusals.awaits_input(thread);
-  if (!counts || !matters || readable_bytes(file) == 0) return;
-  if (is_first_from_others) machine.has_read_from_others = true;
-  machine.refusals.on_input(thread);
-}
-
-// The kernel may copy between files that are not on the simulated disk.
-Attempt copy_between_files(Machine& machine, Thread& thread, int from, int to, int error) {
-  const struct stat target = thread.borrow(to).status();
-  if (!S_ISREG(thread.borrow(from).status().st_mode) || !S_ISREG(target.st_mode) ||
-      machine.disk.id_of(target) != 0) {
-    return machine.refusals.refuse(thread, Refusal::kProbe, name_of_call(thread.number()), error);
-  }
-  machine.disk.set_changed_at(target, machine.clock.wall());
-  return thread.proceed();
+// Nothing: the pipe stands in for neither a timerfd nor a signalfd.
+std::optional<Attempt> read_stand_in(Machine& machine, Thread& thread, const Transfer& transfer,
+                                     Fd& file, const struct stat& status) {
+  std::optional<long> result = machine.timers.read(thread, status, transfer.buffers);
+  if (!result) result = read_signals(thread, status, transfer.buffers);
+  if (!result) return std::nullopt;
+  if (*result != -EAGAIN || !may_block(transfer, file)) return thread.answer(*result);
+  return wait_for_file(machine, thread, std::move(file), POLLIN);
 }
 
 }  // namespace
 
-Attempt wait_for_file(const Machine& machine, Thread& thread, Fd file, short events) {
+Transfer transfer_of_message(const Thread& thread, Address header, int flags) {
+  const auto message = thread.get<msghdr>(header);
+  if (message.msg_iovlen > IOV_MAX) throw CallError{EMSGSIZE};
+  return {.buffers =
+              thread.read_buffers(reinterpret_cast<Address>(message.msg_iov), message.msg_iovlen),
+          .message_flags = flags,
+          .name = reinterpret_cast<Address>(message.msg_name),
+          .name_size = message.msg_namelen,
+          .name_size_at = header + offsetof(msghdr, msg_namelen),
+          .header = header};
+}
+
+Transfer transfer_of(const Thread& thread) {
+  const long call = thread.number();
+  const auto is = [call](auto... numbers) { return ((call == numbers) || ...); };
+  if (is(SYS_recvmsg, SYS_sendmsg))
+    return transfer_of_message(thread, thread.argument(1), thread.integer(2));
+  Transfer transfer{{{reinterpret_cast<void*>(thread.argument(1)), thread.argument(2)}}};
+  if (is(SYS_recvfrom, SYS_sendto)) {
+    transfer.message_flags = thread.integer(3);
+    transfer.name = thread.argument(4);
+    (call == SYS_sendto ? transfer.name_size : transfer.name_size_at) = thread.argument(5);
+  } else if (!is(SYS_read, SYS_write, SYS_pread64, SYS_pwrite64)) {
+    transfer.buffers = thread.read_buffers(thread.argument(1), thread.argument(2));
+  }
+  const bool has_flags = is(SYS_preadv2, SYS_pwritev2);
+  const auto offset = static_cast<off_t>(thread.argument(3));
+  if (is(SYS_pread64, SYS_pwrite64, SYS_preadv, SYS_pwritev) || (has_flags && offset != -1))
+    transfer.offset = offset;
+  if (has_flags) transfer.file_flags = thread.integer(5);
+  return transfer;
+}
+
+Attempt wait_to_transfer(const Machine& machine, Thread& thread, Nanoseconds timeout) {
   CallState& call = *thread.call;
+  if (timeout > 0 && call.deadline.time == kNever) call.deadline = machine.clock.after(timeout);
+  const bool late = machine.clock.passed(call.deadline);
+  if (!late && !thread.is_interrupted()) return thread.wait_until(call.deadline);
+  if (call.transferred > 0) return thread.answer(static_cast<long>(call.transferred));
+  if (late) return thread.answer(thread.number() == SYS_connect ? -EINPROGRESS : -EAGAIN);
+  return timeout > 0 ? thread.answer(-EINTR) : thread.restart_or_interrupt();
+}
+
+Attempt wait_for_file(const Machine& machine, Thread& thread, Fd file, short events) {
   timeval limit{};
   socklen_t size = sizeof limit;
   ::getsockopt(file.get(), SOL_SOCKET, events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &limit, &size);
-  const Nanoseconds timeout = limit.tv_sec * kSecond + limit.tv_usec * kMicrosecond;
-  if (timeout > 0 && call.deadline.time == kNever) call.deadline = machine.clock.after(timeout);
-  const bool late = machine.clock.passed(call.deadline);
-  if (late || thread.is_interrupted()) {
-    if (call.transferred > 0) return thread.answer(static_cast<long>(call.transferred));
-    return timeout > 0 ? thread.answer(late ? -EAGAIN : -EINTR) : thread.restart_or_interrupt();
-  }
   thread.watch(std::move(file), events);
-  return thread.wait_until(call.deadline);
+  return wait_to_transfer(machine, thread, limit.tv_sec * kSecond + limit.tv_usec * kMicrosecond);
 }
 
 Attempt read_call(Machine& machine, Thread& thread) {
+  const Transfer transfer = transfer_of(thread);
+  if (thread.call->socket) return receive_from_socket(machine, thread, transfer);
   Fd file = thread.borrow(thread.integer(0));
   const struct stat status = file.status();
-  if (is_random_device(status) && size_of(buffers_of(thread)) > 0) {
-    return give_entropy(machine, thread, buffers_of(thread).front());
+  if (is_random_device(status)) return give_entropy(machine, thread, transfer.buffers);
+  if (S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) {
+    if (machine.has_direct_files && (file.flags() & O_DIRECT) != 0) check_alignment(file, transfer);
+    return transfer_in_kernel(thread, transfer);
   }
-  if (S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) return thread.proceed();
-  if (S_ISCHR(status.st_mode)) return thread.proceed_uninterrupted();
-  TcpSocket* socket = S_ISSOCK(status.st_mode) ? machine.network.find(status.st_ino) : nullptr;
-  note_input(machine, thread, file, socket);
-  if (socket != nullptr) {
-    if (socket->state <= TcpSocket::State::kListening) return thread.answer(-ENOTCONN);
-    const bool drained =
-        socket->error != 0 && thread.call->transferred == 0 && readable_bytes(file) == 0;
-    if (drained && report_socket_error(*socket, thread, file)) return Attempt::kDone;
-  } else if (S_ISSOCK(status.st_mode) && is_netlink(file)) {
-    const std::vector<iovec> buffers = buffers_of(thread);
-    if (!buffers.empty() && file.ready(POLLIN) != 0)
-      return receive_from_netlink(thread, buffers[0]);
-  } else if (S_ISSOCK(status.st_mode) && thread.number() == SYS_read) {
-    const auto expired = machine.timers.read(thread, file, status.st_ino, thread.argument(1));
-    if (expired) return *expired;
+  if (is_terminal(status) && !transfer.offset)
+    return read_terminal(machine, thread, transfer.buffers, std::move(file));
+  if (S_ISCHR(status.st_mode) || transfer.offset) return thread.proceed_uninterrupted();
+  if ((thread.call->socket = machine.network.table.find(status))) {
+    thread.call->near = std::move(file);
+    return receive_from_socket(machine, thread, transfer);
   }
-  if (!may_block(thread, file)) return thread.proceed();
-  if (size_of(buffers_of(thread)) == 0) return thread.proceed();
+  if (thread.integer(0) == 0 && machine.refusals.awaits_input(thread) && readable_bytes(file) > 0)
+    note_input(machine, thread, nullptr);
+  if (S_ISFIFO(status.st_mode)) {
+    if (const auto read = read_stand_in(machine, thread, transfer, file, status)) return *read;
+    if ((file.flags() & O_ACCMODE) == O_WRONLY) return thread.proceed();
+  } else if (S_ISSOCK(status.st_mode) && is_netlink(file) && file.ready(POLLIN) != 0) {
+    if (!transfer.buffers.empty()) return receive_from_netlink(thread, transfer.buffers[0]);
+  }
+  const bool never_waits = (transfer.message_flags & (MSG_OOB | MSG_ERRQUEUE)) != 0;
+  if (never_waits || !may_block(transfer, file)) return thread.proceed();
+  if (size_of(transfer.buffers) == 0 && transfer.header == 0) return thread.proceed();
   if (file.ready(POLLIN) == 0) return wait_for_file(machine, thread, std::move(file), POLLIN);
-  const bool wants_all = thread.number() == SYS_recvfrom &&
-                         (thread.integer(3) & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
-  return wants_all && is_stream(file) ? receive_all(machine, thread, std::move(file))
-                                      : thread.proceed();
+  if ((transfer.message_flags & MSG_WAITALL) == 0 || !is_stream(file)) return thread.proceed();
+  return receive_all(machine, thread, transfer, std::move(file));
 }
 
 Attempt write_call(Machine& machine, Thread& thread) {
+  const Transfer transfer = transfer_of(thread);
+  if (thread.call->socket) return send_to_socket(machine, thread, transfer);
   Fd file = thread.borrow(thread.integer(0));
   const struct stat status = file.status();
-  if (S_ISREG(status.st_mode)) return write_file(machine, thread, std::move(file), status);
-  if (S_ISCHR(status.st_mode)) return thread.proceed();
-  if (TcpSocket* socket =
-          S_ISSOCK(status.st_mode) ? machine.network.find(status.st_ino) : nullptr) {
-    if ((message_flags(thread) & MSG_FASTOPEN) != 0 && socket->state == TcpSocket::State::kNew) {
-      return machine.refusals.refuse(thread, Refusal::kProbe, "TCP Fast Open", EOPNOTSUPP);
-    }
-    if ((message_flags(thread) & MSG_OOB) != 0) {
-      machine.refusals.record(thread, Refusal::kData, "urgent data of TCP");
-    }
-    if (socket->state <= TcpSocket::State::kListening) return thread.answer(-ENOTCONN);
-    if (report_socket_error(*socket, thread, file)) return Attempt::kDone;
-    const std::vector<iovec> buffers = buffers_of(thread);
-    const std::size_t size = size_of(buffers);
-    if (thread.call->transferred == 0 && Network::can_send_directly(*socket, size)) {
-      machine.network.send(*socket, thread.gather(buffers, 0, size));
-      return thread.answer(static_cast<long>(size));
-    }
-    const bool connecting = socket->state == TcpSocket::State::kConnecting;
-    if (connecting && !may_block(thread, file)) return thread.answer(-EAGAIN);
-    socket->has_buffered_output = socket->has_buffered_output || !connecting;
-  } else {
-    check_destination(machine, thread);
+  if (S_ISREG(status.st_mode))
+    return write_file(machine, thread, transfer, std::move(file), status);
+  if (is_terminal(status) && !transfer.offset)
+    return write_terminal(machine, thread, transfer.buffers, std::move(file));
+  if (S_ISCHR(status.st_mode) || transfer.offset) return thread.proceed();
+  if ((thread.call->socket = machine.network.table.find(status))) {
+    thread.call->near = std::move(file);
+    return send_to_socket(machine, thread, transfer);
   }
-  return may_block(thread, file) ? write_blocking(machine, thread, std::move(file))
-                                 : thread.proceed();
-}
-
-// Sends one piece, as the call may.
-Attempt sendfile_call(Machine& machine, Thread& thread) {
-  Fd target = thread.borrow(thread.integer(0));
-  const Fd source = thread.borrow(thread.integer(1));
-  if (!S_ISSOCK(target.status().st_mode) || !S_ISREG(source.status().st_mode))
-    return copy_between_files(machine, thread, thread.integer(1), thread.integer(0), EINVAL);
-  if (TcpSocket* socket = machine.network.find(target.status().st_ino)) {
-    if (report_socket_error(*socket, thread, target)) return Attempt::kDone;
-    socket->has_buffered_output = true;
-  }
-  const Address position = thread.argument(2);
-  const off_t offset =
-      position != 0 ? thread.get<off_t>(position) : ::lseek(source.get(), 0, SEEK_CUR);
-  std::string piece(std::min(thread.argument(3), kPieceBytes), '\0');
-  const long got = ::pread(source.get(), piece.data(), piece.size(), offset);
-  if (got < 0) return thread.answer(-errno);
-  const long sent = target.write_without_waiting({piece.data(), static_cast<std::size_t>(got)});
-  if (sent == -EAGAIN && target.blocking())
-    return wait_for_file(machine, thread, std::move(target), POLLOUT);
-  if (sent > 0 && position == 0) ::lseek(source.get(), sent, SEEK_CUR);
-  if (sent > 0) thread.put(position, offset + sent);
-  return thread.answer(sent);
-}
-
-// After these errors most programs read and write instead.
-Attempt copy_call(Machine& machine, Thread& thread) {
-  if (thread.number() == SYS_splice) {
-    return machine.refusals.refuse(thread, Refusal::kProbe, "splice", EINVAL);
-  }
-  return copy_between_files(machine, thread, thread.integer(0), thread.integer(2), ENOSYS);
-}
-
-// Without flags, the C library falls back to the older calls. RWF_NOWAIT is only ever a try.
-Attempt flagged_transfer_call(Machine& machine, Thread& thread) {
-  const int flags = thread.integer(5);
-  const std::string name = name_of_call(thread.number());
-  if (flags == 0) return machine.refusals.refuse(thread, Refusal::kHabit, name, ENOSYS);
-  return machine.refusals.refuse(thread, flags == RWF_NOWAIT ? Refusal::kProbe : Refusal::kCall,
-                                 name + " with flags", EOPNOTSUPP);
+  check_unix_address(machine, thread, transfer.name, transfer.name_size);
+  if ((file.flags() & O_ACCMODE) == O_RDONLY || !may_block(transfer, file)) return thread.proceed();
+  return write_blocking(machine, thread, transfer, std::move(file));
 }
 
 Attempt getrandom_call(Machine& machine, Thread& thread) {
   return give_entropy(machine, thread,
-                      {reinterpret_cast<void*>(thread.argument(0)), thread.argument(1)});
+                      {{reinterpret_cast<void*>(thread.argument(0)), thread.argument(1)}});
 }
 
 }  // namespace synchrodb::supervisor

@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/netlink.h"
+#include "sim/systems/programs/supervisor/network/netlink.h"
 
 #include <linux/rtnetlink.h>
 #include <sys/socket.h>
