@@ -18,7 +18,7 @@ pytestmark = pytest.mark.skipif(bool(traced.unavailable()), reason=traced.unavai
 
 PRELUDE = """
 import contextlib, ctypes, os, socket, sys, time
-from socket import socket as Socket, AF_INET6, AF_UNIX, SOCK_DGRAM
+from socket import socket as Socket, AF_PACKET, AF_UNIX, SOCK_DGRAM
 libc = ctypes.CDLL(None, use_errno=True)
 def c(result):
     if result < 0:
@@ -32,29 +32,21 @@ def new(name):
 
 #: Each works on Linux, given a network and the permission. With the words that name its refusal.
 REFUSED = {
-    "c(libc.fallocate(new('a'), 16, ctypes.c_long(0), ctypes.c_long(9)))": "fallocate with mode 16",
-    "c(libc.fallocate(new('a'), 3, ctypes.c_long(0), ctypes.c_long(9)))": "punching a hole",
-    "new('a'); new('b'); c(libc.renameat2(-100, b'a', -100, b'b', 2))": "exchanging two names",
-    "os.pwritev(new('a'), [b'x'], 0, os.RWF_APPEND)": "pwritev2 with flags",
-    "os.preadv(new('a'), [bytearray(1)], 0, os.RWF_NOWAIT)": "preadv2 with flags",
-    "os.setxattr(new('a'), 'user.epoch', b'7')": "setting an extended attribute",
-    "os.open('.', os.O_TMPFILE | os.O_RDWR)": "O_TMPFILE",
-    "os.copy_file_range(new('a'), new('b'), 1)": "copy_file_range",
-    "os.sendfile(new('a'), new('b'), 0, 1)": "sendfile",
-    "os.splice(new('a'), os.pipe()[1], 1)": "splice",
-    "os.pidfd_open(os.getpid())": "pidfd_open",
-    "c(libc.syscall(206, 8, ctypes.byref(ctypes.c_ulong())))": "io_setup",
+    "c(libc.fallocate(new('a'), 8, ctypes.c_long(0), ctypes.c_long(9)))": "fallocate with mode 8",
+    "os.setxattr(new('a'), 'security.label', b'7')": "the attribute security.label",
+    "c(libc.msgget(0, 0o600))": "msgget",
     "new('/run/a'); os.rename('/run/a', 'moved')": "of /run/a",
     "os.utime('/etc/hostname')": "a change of the real file /etc/hostname",
-    "open('/proc/net/tcp')": "/proc/net/tcp",
-    "open(f'/proc/{os.getpid()}/io')": "/io",
-    "os.stat('/sys/class/net')": "/sys/class/net",
-    "os.openpty()": "/dev/ptmx",
-    "Socket(AF_INET6)": "IPv6",
+    "open('/proc/net/arp')": "/proc/net/arp",
+    "open(f'/proc/{os.getpid()}/smaps')": "/smaps",
+    "os.stat('/sys/class/block')": "/sys/class/block",
+    "open('/dev/kmsg')": "/dev/kmsg",
+    "Socket(AF_PACKET)": "sockets of the family 17",
     "Socket().connect(('192.0.2.1', 9))": "a connection to 192.0.2.1",
-    "Socket().sendto(b'x', socket.MSG_FASTOPEN, ('127.0.0.1', 9))": "TCP Fast Open",
-    "Socket(type=SOCK_DGRAM).sendto(b'x', ('127.0.0.1', 9))": "UDP",
-    "Socket(type=SOCK_DGRAM).connect(('127.0.0.1', 9))": "UDP",
+    "Socket().bind(('192.0.2.1', 9))": "the address 192.0.2.1",
+    "Socket(socket.AF_INET6).connect(('2001:db8::1', 9))": "IPv6 beyond the machine",
+    "Socket(type=SOCK_DGRAM).sendto(b'x', ('192.0.2.1', 9))": "a datagram to 192.0.2.1",
+    "Socket(type=SOCK_DGRAM).setsockopt(0, socket.IP_ADD_MEMBERSHIP, bytes(8))": "multicast",
     "Socket(AF_UNIX).connect('/run/other.sock')": "the Unix socket /run/other.sock"}
 
 
@@ -69,7 +61,8 @@ def test_an_error_that_linux_would_not_give_is_recorded(code):
 
 def test_an_error_that_linux_gives_too_is_not_recorded():
     ending = run(*python(PRELUDE + """
-for code in ("open('absent')", "open('/proc/99999/stat')", "os.getxattr(new('a'), 'user.epoch')",
+for code in ("open('absent')", "open('/proc/99999/stat')", "open('/proc/self/absent')",
+             "os.getxattr(new('a'), 'user.epoch')",
              "os.listxattr('absent')", "open('/dev/shm/absent')", "os.mkdir('/etc')"):
     try:
         exec(code)
@@ -78,7 +71,7 @@ for code in ("open('absent')", "open('/proc/99999/stat')", "os.getxattr(new('a')
 os.write(new("/tmp/from"), b"abc")
 print(os.listxattr("a"), os.sendfile(new("/tmp/to"), new("/tmp/from"), 0, 9))
 """))
-    assert (ending.output.split(), refusals_of(ending)) == ("2 2 61 2 2 17 [] 3".split(), [])
+    assert (ending.output.split(), refusals_of(ending)) == ("2 2 2 61 2 2 17 [] 3".split(), [])
 
 
 # ---- Servers.
@@ -134,22 +127,18 @@ def judge(start="", request="", **test):
 OUTAGE = sdb.nemesis.power_outage(at=1.5)
 FORGET = "os.ftruncate(new('list'), 0)"
 LATE_EXIT = "age < 2 or sys.exit(5)"
-UDP_PORT = "udp = Socket(type=SOCK_DGRAM); udp.bind((host, 7946))"
-GOSSIP = "attempt(\"udp.sendto(b'x', (host, 7946))\")"
 
 
 @pytest.mark.parametrize("start, serving, nemesis, violated, named", [
     (f"os.system('echo setup | cat'); os.fsync(new('/tmp/lock')); {FORGET}", "", OUTAGE, "set",
      "a sync of /tmp/lock"),
-    (f"{UDP_PORT}; {FORGET}", GOSSIP, OUTAGE, "set", "UDP"),
-    (FORGET, "attempt(\"os.setxattr(file, 'user.a', b'')\")", OUTAGE, "set", "extended attribute"),
+    (FORGET, "libc.msgget(0, 0)", OUTAGE, "set", "msgget"),
     ("path = '/tmp/list'", "age < 2 or os.ftruncate(file, 0)", None, "set", "a sync of /tmp/list"),
-    ("libc.semget(0, 1, 0)", LATE_EXIT, None, "node-exit", "semget"),
-    (UDP_PORT, LATE_EXIT, None, "node-exit", "UDP"),
-    ("", f"attempt('Socket(AF_INET6)'); {LATE_EXIT}", None, "node-exit", "IPv6"),
-    ("attempt('Socket(AF_INET6)'); is_restart and sys.exit(5)", "", OUTAGE, "node-exit", "IPv6"),
-    ("attempt(\"open(f'/proc/{os.getpid()}/io')\"); is_restart and time.sleep(999)", "", OUTAGE,
-     "liveness", "/proc/PID/io")])
+    ("libc.msgget(0, 0)", LATE_EXIT, None, "node-exit", "msgget"),
+    ("", f"attempt('Socket(AF_PACKET)'); {LATE_EXIT}", None, "node-exit", "family 17"),
+    ("attempt('Socket(AF_PACKET)'); is_restart and sys.exit(5)", "", OUTAGE, "node-exit", "family 17"),
+    ("attempt(\"open(f'/proc/{os.getpid()}/smaps')\"); is_restart and time.sleep(999)", "", OUTAGE,
+     "liveness", "/proc/PID/smaps")])
 def test_a_refusal_that_cannot_have_caused_a_violation_stands_beside_it(start, serving, nemesis,
                                                                         violated, named):
     found = judge(start, serving, nemesis=nemesis)
@@ -159,13 +148,12 @@ def test_a_refusal_that_cannot_have_caused_a_violation_stands_beside_it(start, s
 
 @pytest.mark.parametrize("start, serving, nemesis, named", [
     ("path = '/tmp/list'", "", OUTAGE, "a sync of /tmp/list"),
-    ("", "age < 2 or Socket(AF_INET6)", None, "IPv6"),
+    ("", "age < 2 or Socket(AF_PACKET)", None, "family 17"),
     ("", "age < 2 or open('/sys/fs/cgroup/memory.max')", None, "/sys/fs/cgroup/memory.max"),
-    ("attempt('Socket(AF_INET6)')", "age < 2 or Socket(AF_INET6)", None, "IPv6"),
-    ("is_restart and os.copy_file_range(new('list'), new('old'), 9)", "", OUTAGE, "copy_file_range"),
-    ("if is_restart: attempt('os.pidfd_open(1)'); time.sleep(999)", "", OUTAGE, "pidfd_open"),
-    ("", f"age < 0.3 or libc.semget(0, 1, 0); {LATE_EXIT}", None, "semget"),
-    (UDP_PORT, f"{GOSSIP}; {LATE_EXIT}", None, "UDP")])
+    ("attempt('Socket(AF_PACKET)')", "age < 2 or Socket(AF_PACKET)", None, "family 17"),
+    ("is_restart and open('/proc/net/arp')", "", OUTAGE, "/proc/net/arp"),
+    ("if is_restart: attempt('Socket(AF_PACKET)'); time.sleep(999)", "", OUTAGE, "family 17"),
+    ("", f"age < 0.3 or libc.msgget(0, 0); {LATE_EXIT}", None, "msgget")])
 def test_a_refusal_that_may_have_caused_a_violation_excuses_it(start, serving, nemesis, named):
     found = judge(start, serving, nemesis=nemesis)
     reasons, explained, _ = found.detail.partition("That may explain a violation")
@@ -180,11 +168,11 @@ def test_a_server_that_cannot_start_is_told_all_that_was_refused():
 # ---- Applications.
 
 @pytest.mark.parametrize("code, verdict", [
-    ("attempt('Socket(AF_INET6)'); r.incr('n'); assert False", "violation"),
-    ("r.incr('n'); attempt('Socket(AF_INET6)'); [r.incr('n') for _ in range(9)]; assert False",
+    ("attempt('Socket(AF_PACKET)'); r.incr('n'); assert False", "violation"),
+    ("r.incr('n'); attempt('Socket(AF_PACKET)'); [r.incr('n') for _ in range(9)]; assert False",
      "violation"),
     ("r.incr('n'); print('Read-only file system'); open('/absent/proc/file')", "violation"),
-    ("r.incr('n'); attempt('Socket(AF_INET6)'); assert False", "unknown"),
+    ("r.incr('n'); attempt('Socket(AF_PACKET)'); assert False", "unknown"),
     ("try: open('/sys/fs/cgroup/cpu.max')\nfinally: [r.incr('n') for _ in range(9)]", "unknown")])
 def test_an_application_is_excused_only_by_a_probe_that_it_has_not_survived(write, code, verdict):
     found, = runs(write(f"os.system('true')\n{PRELUDE}\n{code}"))

@@ -50,7 +50,7 @@ def test_a_trace_has_paths_results_waits_and_signals():
 
 
 def test_a_trace_changes_nothing_and_repeats():
-    command = [sys.executable, "-B", PROGRAMS / "system_calls.py"]
+    command = [sys.executable, "-B", PROGRAMS.with_name("linux") / "system_calls.py"]
     with system_calls.CallLog() as plain:
         ending = run(*command)
     (one, first), (other, second) = traced_run(*command), traced_run(*command)

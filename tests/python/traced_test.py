@@ -77,15 +77,6 @@ def processor(tmp_path_factory):
 
 @needs_supervisor
 class TestOneMachine:
-    def test_system_calls_do_what_they_do_on_linux(self, tmp_path):
-        command = [sys.executable, "-B", PROGRAMS / "system_calls.py"]
-        real = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True)
-        for seed in (1, 2):
-            ending = run(*command, seed=seed)
-            assert (ending.output, ending.status) == (real.stdout, 0)
-            assert not refusals_of(ending)
-        assert run(*command, seed=2) == ending
-
     def test_waiting_takes_only_virtual_time(self):
         ending = run("sh", "-c", "sleep 86400; date")
         assert ending.output == "Fri Jan  2 00:00:00 UTC 2026\n"
@@ -261,12 +252,12 @@ class World(NamedTuple):
         return [at / SECOND for at, _, _, text in self.events if text == line]
 
 
-def simulate(*codes, faults=(), seconds=10, seed=1):
+def simulate(*codes, faults=(), seconds=10, seed=1, options=None):
     """A machine for each Python program. `faults`: (seconds, name, fields), all for the first."""
     actions = [sdb.FaultAction(at=at, fault=name, nodes=[0], **fields)
                for at, name, fields in faults]
     plan = sdb.Plan(seed=seed, noise_key=seed, nodes=len(codes), time=seconds + 1,
-                    faulty_time=seconds, faults=actions)
+                    faulty_time=seconds, faults=actions, options=options or {})
     events, installed, begun = [], {}, []
 
     def step(host, now):
@@ -434,7 +425,7 @@ time.sleep(99)
                          "time.sleep(99)",
                          CLIENT + "time.sleep(2); connection.send(b'late'); time.sleep(99)",
                          faults=[(1, "partition-isolate-one", {"lasting": 4})])
-        assert world.times_of("b'late' 127.1.0.2") == [pytest.approx(5.1, abs=0.2)]
+        assert world.times_of("b'late' 127.1.0.2") == [pytest.approx(5.3, abs=0.05)]
         assert world.result.faults["partition-isolate-one"]["effective"] > 0
 
     def test_a_slow_reader_holds_the_sender_back(self):

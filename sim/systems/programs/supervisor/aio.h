@@ -15,6 +15,7 @@ struct AioContext {
   std::size_t capacity = 0;
   std::size_t under_way = 0;
   std::deque<io_event> events = {};
+  bool is_destroyed = false;
 };
 
 // By process and by the id that it knows.

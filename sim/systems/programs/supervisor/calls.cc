@@ -30,7 +30,6 @@ constexpr std::array kPassedCalls{
     SYS_inotify_rm_watch, SYS_pidfd_open,
     // Files, as far as nothing changes that a crash could lose.
     SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_fadvise64, SYS_readahead, SYS_sync_file_range,
-    SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat,
     // Processes. The tracer hears of new ones by ptrace's events.
     SYS_clone, SYS_fork, SYS_vfork, SYS_exit_group, SYS_arch_prctl, SYS_prctl, SYS_set_tid_address,
     SYS_set_robust_list, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_rt_sigpending, SYS_sigaltstack,
@@ -77,6 +76,11 @@ constexpr std::array kStoppingArguments{
 template <Attempt (Timers::*Method)(Thread&)>
 Attempt timer_call(Machine& machine, Thread& thread) {
   return (machine.timers.*Method)(thread);
+}
+
+// Linux denies these to a user too.
+Attempt privileged_call(Machine& /*machine*/, Thread& thread) {
+  return thread.answer(-EPERM);
 }
 
 Refusal refusal_of(long call) {
@@ -153,6 +157,10 @@ std::map<long, Handler*> make_handlers() {
       {rename_call, {SYS_rename, SYS_renameat, SYS_renameat2}},
       {remove_call, {SYS_unlink, SYS_unlinkat, SYS_rmdir}},
       {chmod_call, {SYS_chmod, SYS_fchmod, SYS_fchmodat}},
+      {chown_call, {SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat}},
+      {privileged_call,
+       {SYS_clock_settime, SYS_settimeofday, SYS_sethostname, SYS_setdomainname, SYS_chroot,
+        SYS_mount, SYS_umount2, SYS_reboot}},
       {resize_call, {SYS_truncate, SYS_ftruncate}},
       {allocate_call, {SYS_fallocate}},
       {sync_call, {SYS_fsync, SYS_fdatasync, SYS_sync, SYS_syncfs}},

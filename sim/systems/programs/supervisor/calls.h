@@ -51,7 +51,7 @@ Handler socket_call, bind_call, listen_call, connect_call, accept_call, name_cal
 // handlers/option_calls.cc
 Handler getsockopt_call, setsockopt_call, ioctl_call;
 // handlers/file_calls.cc
-Handler open_call, create_call, rename_call, remove_call, chmod_call;
+Handler open_call, create_call, rename_call, remove_call, chmod_call, chown_call;
 // handlers/disk_calls.cc
 Handler resize_call, allocate_call, sync_call, msync_call, map_call, protect_call, statfs_call;
 // handlers/status_calls.cc

@@ -260,6 +260,12 @@ const std::map<std::string, MachineFile, std::less<>>& files_of_machine() {
 const std::map<std::string, ProcessFile, std::less<>>& files_of_process() {
   using Text = const std::string&;
   static const std::map<std::string, ProcessFile, std::less<>> kFiles{
+      {"attr/current", [](Machine&, pid_t, Text) -> std::string { return "unconfined\n"; }},
+      {"smaps_rollup",
+       [](Machine&, pid_t, Text) -> std::string {
+         return "00400000-7ffffffff000 ---p 00000000 00:00 0 [rollup]\nRss: 32768 kB\n"
+                "Pss: 32768 kB\nPrivate_Dirty: 32768 kB\nSwap: 0 kB\n";
+       }},
       {"cgroup", [](Machine&, pid_t, Text) -> std::string { return "0::/\n"; }},
       {"coredump_filter", [](Machine&, pid_t, Text) -> std::string { return "00000033\n"; }},
       {"io",

@@ -93,11 +93,11 @@ std::optional<Refusal> refusal_of_missing(const std::string& path) {
   if (std::ranges::any_of(kPathsOfLibc, begins)) return Refusal::kHabit;
   if (std::ranges::any_of(kPathsOfRuntimes, begins)) return Refusal::kHabitAtStart;
   if (begins(kProc)) {
-    const std::size_t end = std::min(path.find('/', kProc.size()), path.size());
-    const bool is_of_process =
-        id_in(std::string_view(path).substr(0, end).substr(kProc.size())) != 0;
-    const bool is_gone = is_of_process && ::access(path.substr(0, end).c_str(), F_OK) < 0;
-    if (is_gone || path.contains("/fd/") || path.contains("/task/")) return std::nullopt;
+    // The kernel's /proc has only the folders of processes, but all that belongs there.
+    std::string_view within = std::string_view(path).substr(kProc.size());
+    const std::string_view first = take_name(within);
+    const bool is_of_process = id_in(first) != 0 || first.ends_with("self");
+    if (is_of_process && ::access(path.c_str(), F_OK) < 0 && errno == ENOENT) return std::nullopt;
     return Refusal::kProbe;
   }
   const bool is_device =

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <map>
 #include <sstream>
 
 #include "base/hash.h"
@@ -15,7 +16,6 @@
 namespace synchrodb::supervisor {
 namespace {
 
-constexpr std::size_t kMaxSteps = 2'400;
 constexpr std::ptrdiff_t kEqualRounds = 4;
 
 template <class Value>
@@ -72,7 +72,7 @@ SpinDetector::Verdict SpinDetector::observe(const user_regs_struct& registers) {
   const std::size_t step = states_.size();
   states_.push_back(hash_of_registers(thread_, registers));
   if (period_ == 0) find_period();
-  if (period_ == 0) return step < kMaxSteps ? Verdict::kUndecided : Verdict::kComputes;
+  if (period_ == 0) return step < most_steps_ ? Verdict::kUndecided : Verdict::kComputes;
   if (step == first_step_) memory_ = hash_of_writable_memory(thread_);
   if (step < first_step_ + period_) return Verdict::kUndecided;
   const bool unchanged =
@@ -80,15 +80,21 @@ SpinDetector::Verdict SpinDetector::observe(const user_regs_struct& registers) {
   return unchanged ? Verdict::kSpins : Verdict::kComputes;
 }
 
+// Some state occurs only once in a round, so its last two steps are a round apart.
 void SpinDetector::find_period() {
+  const std::size_t step = states_.size() - 1;
+  const std::size_t before = std::exchange(last_steps_.try_emplace(states_.back(), step).first->second, step);
+  const auto period = static_cast<std::ptrdiff_t>(step - before);
   const auto end = states_.end();
-  for (std::ptrdiff_t period = 1; period * kEqualRounds <= std::ssize(states_); ++period) {
-    if (!std::equal(end - period * (kEqualRounds - 1), end, end - period * kEqualRounds)) continue;
-    period_ = static_cast<std::size_t>(period);
-    first_step_ =
-        static_cast<std::size_t>(std::min_element(end - period, end) - states_.begin()) + period_;
-    return;
-  }
+  if (period == 0 || period * kEqualRounds > std::ssize(states_)) return;
+  if (!std::equal(end - period * (kEqualRounds - 1), end, end - period * kEqualRounds)) return;
+  std::map<std::uint64_t, std::size_t> counts;
+  std::for_each(end - period, end, [&](std::uint64_t state) { ++counts[state]; });
+  const auto chosen = std::ranges::min_element(end - period, end, {}, [&](std::uint64_t state) {
+    return std::pair(counts[state], state);
+  });
+  period_ = static_cast<std::size_t>(period);
+  first_step_ = static_cast<std::size_t>(chosen - states_.begin()) + period_;
 }
 
 }  // namespace synchrodb::supervisor

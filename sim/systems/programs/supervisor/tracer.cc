@@ -21,6 +21,9 @@ constexpr Nanoseconds kTick = 20 * kMillisecond;
 constexpr unsigned kMaxTicksAsleep = 250;
 constexpr unsigned kTicksBetweenMemoryChecks = 8;
 constexpr std::int64_t kMaxResidentGibibytes = 4;
+// A thread earns one single step for so much CPU time, which is about ten times what a step costs.
+constexpr Nanoseconds kTimePerStep = 50 * kMicrosecond;
+constexpr std::size_t kLeastSpinSteps = 2'400;
 constexpr int kCallStop = SIGTRAP | 0x80;
 
 std::string proc_file(pid_t thread, const char* name) {
@@ -68,7 +71,7 @@ int event_message(pid_t thread) {
 
 }  // namespace
 
-Tracer::Tracer(Nanoseconds cpu_limit, CallLog& log) : cpu_limit_(cpu_limit), log_(log) {
+Tracer::Tracer(Nanoseconds cpu_limit, CallLog& log) : cpu_limit_(cpu_limit), log_(log), spin_steps_(kLeastSpinSteps) {
   struct sigaction interrupt_waiting {};
   interrupt_waiting.sa_handler = [](int) {};
   ::sigaction(SIGALRM, &interrupt_waiting, nullptr);
@@ -142,8 +145,8 @@ void Tracer::on_tick(pid_t thread, Watch& watch) {
     throw GaveUp("is in an endless loop, or needs a higher cpu_limit: it computed for " +
                  std::to_string(cpu_limit_ / kMillisecond) + " ms without waiting");
   }
-  if (watch.may_spin && used > watch.next_spin_check) {
-    watch.next_spin_check = 4 * used;
+  if (watch.may_spin && used > 4 * watch.cpu_at_spin_check) {
+    watch.cpu_at_spin_check = used;
     watch.interrupted = ptrace_unless_dying(PTRACE_INTERRUPT, thread);
   }
 }
@@ -193,7 +196,7 @@ Stop Tracer::await_stop(Thread& thread) {
     const int status = wait_for(thread.id(), watch);
     if (!WIFSTOPPED(status)) return {Stop::Kind::kDeath, status};
     if (status >> 16 == PTRACE_EVENT_STOP) {
-      if (std::exchange(watch.interrupted, false) && spins(thread)) return {Stop::Kind::kSpin};
+      if (std::exchange(watch.interrupted, false) && spins(thread, watch.cpu_at_spin_check)) return {Stop::Kind::kSpin};
     } else if (WSTOPSIG(status) == kCallStop) {
       log_.on_return(thread, result_of_call(thread.id()));
     } else if (status >> 16 != PTRACE_EVENT_SECCOMP) {
@@ -223,7 +226,8 @@ Stop Tracer::describe_stop(Thread& thread, int status) {
   }
 }
 
-bool Tracer::spins(const Thread& thread) {
+// The longer a thread has run, the longer a loop is looked for.
+bool Tracer::spins(const Thread& thread, Nanoseconds used) {
   // A thread that leaves a call or a signal handler may have a signal coming, which a step would
   // swallow. After sigsuspend, even setting its mask would hold that back.
   const std::uint64_t mask = signal_mask(thread);
@@ -231,7 +235,8 @@ bool Tracer::spins(const Thread& thread) {
     return false;
   // A step raises SIGTRAP, and the kernel would unblock it for good.
   set_signal_mask(thread, mask & ~signal_bit(SIGTRAP));
-  SpinDetector detector(thread.id());
+  const std::size_t steps = std::max(spin_steps_, static_cast<std::size_t>(used / kTimePerStep));
+  SpinDetector detector(thread.id(), steps);
   auto verdict = SpinDetector::Verdict::kUndecided;
   for (;;) {
     const user_regs_struct registers = registers_of(thread.id());
@@ -247,6 +252,7 @@ bool Tracer::spins(const Thread& thread) {
     if (status >> 8 != SIGTRAP) break;  // a fault, which the instruction raises again
   }
   set_signal_mask(thread, mask);
+  if (verdict == SpinDetector::Verdict::kSpins) spin_steps_ = steps;
   return verdict == SpinDetector::Verdict::kSpins;
 }
 

@@ -73,7 +73,7 @@ class Tracer {
     unsigned ticks = 0;
     unsigned ticks_asleep = 0;
     Nanoseconds cpu_at_first_tick = 0;
-    Nanoseconds next_spin_check = 0;
+    Nanoseconds cpu_at_spin_check = 0;
     bool may_spin = false;
     bool interrupted = false;  // and the thread has not stopped for that yet
   };
@@ -92,11 +92,13 @@ class Tracer {
   void run_to_call_exit(const Thread& thread);
   // `registers` point at a syscall instruction.
   long call_at(const Thread& thread, const user_regs_struct& registers);
-  bool spins(const Thread& thread);
+  // `used`: the CPU time for which it has run.
+  bool spins(const Thread& thread, Nanoseconds used);
 
   Nanoseconds cpu_limit_;
   CallLog& log_;
   unsigned ticks_ = 0;
+  std::size_t spin_steps_;  // so many have sufficed to find each spin so far
   // Every traced thread, with a status that nobody has asked for yet.
   std::map<pid_t, std::optional<int>> traced_;
 };

@@ -100,10 +100,12 @@ Attempt aio_setup_call(Machine& machine, Thread& thread) {
 }
 
 Attempt aio_destroy_call(Machine& machine, Thread& thread) {
-  if (const auto context = context_of(machine, thread); context->under_way > 0) {
+  const auto context = context_of(machine, thread);
+  if (context->under_way > 0) {
     thread.watch([context] { return context->under_way == 0; });
     return thread.wait_until({});
   }
+  context->is_destroyed = true;
   machine.aio.erase({thread.process().id, thread.argument(0)});
   return thread.answer(thread.execute(SYS_munmap, {thread.argument(0), kPageBytes}));
 }
@@ -136,7 +138,7 @@ Attempt aio_events_call(Machine& machine, Thread& thread) {
   if (thread.call->first && thread.argument(4) != 0)
     deadline = machine.clock.after(thread.get_duration(thread.argument(4)));
   if (context->events.size() < least && !machine.clock.passed(deadline)) {
-    thread.watch([context, least] { return context->events.size() >= least; });
+    thread.watch([context, least] { return context->events.size() >= least || context->is_destroyed; });
     if (!thread.is_interrupted()) return thread.wait_until(deadline);
     if (context->events.empty()) return thread.answer(-EINTR);
   }

@@ -276,4 +276,10 @@ Attempt chmod_call(Machine& machine, Thread& thread) {
   return change_disk(machine, thread, [&] { machine.disk.on_mode_changed(path); });
 }
 
+// The kernel calls the ids of other users invalid, since the machine has only one.
+Attempt chown_call(Machine& /*machine*/, Thread& thread) {
+  const long result = thread.execute();
+  return thread.answer(result == -EINVAL ? -EPERM : result);
+}
+
 }  // namespace synchrodb::supervisor

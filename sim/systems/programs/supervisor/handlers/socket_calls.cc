@@ -4,8 +4,13 @@
 #include <linux/netlink.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
+
+#include <filesystem>
+#include <format>
+#include <sstream>
 
 #include "sim/systems/programs/supervisor/calls.h"
 #include "sim/systems/programs/supervisor/handlers/transfers.h"
@@ -30,6 +35,24 @@ Attempt settle_and_answer(Thread& thread, long result) {
   return thread.answer(result);
 }
 
+// The thread's epoll descriptors that watch its call's first argument, with how they do.
+std::map<std::uint64_t, epoll_event> registrations_of(const Thread& thread) {
+  std::map<std::uint64_t, epoll_event> found;
+  const std::string watched = std::format("tfd: {:8} events:", thread.integer(0));
+  for (const auto& entry :
+       std::filesystem::directory_iterator(std::format("/proc/{}/fdinfo", thread.id()))) {
+    const std::string facts = read_file(entry.path());
+    const std::size_t at = facts.find(watched);
+    if (at == std::string::npos) continue;
+    std::uint32_t events = 0;
+    std::string label;
+    std::uint64_t data = 0;
+    std::istringstream(facts.substr(at + watched.size())) >> std::hex >> events >> label >> data;
+    found[std::stoull(entry.path().filename())] = {events, {.u64 = data}};
+  }
+  return found;
+}
+
 // The stand-in of a socket that has failed to connect has hung up for good, so the descriptor gets
 // a new socket with the same options.
 void renew(Machine& machine, Thread& thread) {
@@ -40,8 +63,13 @@ void renew(Machine& machine, Thread& thread) {
       thread.execute(SYS_fcntl, {thread.argument(0), F_GETFD}) == FD_CLOEXEC;
   const auto descriptor = static_cast<std::uint64_t>(
       machine.network.table.attach(*fresh, thread, call.near.flags() & O_NONBLOCK));
+  const std::map<std::uint64_t, epoll_event> registrations = registrations_of(thread);
   thread.execute(SYS_dup3, {descriptor, thread.argument(0), closes_on_exec ? O_CLOEXEC : 0U});
   thread.execute(SYS_close, {descriptor});
+  for (const auto& [epoll, event] : registrations) {
+    thread.put(kScratchAddress, event);
+    thread.execute(SYS_epoll_ctl, {epoll, EPOLL_CTL_ADD, thread.argument(0), kScratchAddress});
+  }
   const Endpoint bound = std::exchange(call.socket, fresh)->bound;
   call.near = thread.borrow(thread.integer(0));
   if (bound.port != 0) machine.network.table.bind(*fresh, fresh->bound = bound);
