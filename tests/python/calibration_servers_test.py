@@ -67,7 +67,7 @@ def judge_on_processes(row):
 
 def test_the_table_has_each_behaviour_once():
     for file, rows, fewest in (("bugs.py", table.BUGS, 20), ("oddities.py", table.ODDITIES, 12),
-                               (table.UNSEEN, ROWS.values(), 10)):
+                               (table.UNSEEN, ROWS.values(), 10), (table.OF_KERNEL, table.BUGS, 7)):
         defined = re.findall(r"^class (\w+)", (FOLDER / file).read_text(), re.MULTILINE)
         listed = [row.name for row in rows if row.file == file]
         assert sorted(listed) == sorted(defined) and len(listed) >= fewest

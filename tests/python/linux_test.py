@@ -275,7 +275,7 @@ def test_a_datagram_to_a_closed_port_is_refused():
 
 
 ECHO = ("import socket\nend = socket.socket(type=socket.SOCK_DGRAM); end.bind(('127.0.0.1', 8125))\n"
-        "socket.create_server(('', 8126)); kept = socket.create_server(('', 8126))\n"
+        "kept = socket.create_server(('', 8126))\n"
         "while True: end.sendto(*end.recvfrom(99))")
 ASKS = ("import socket, time\ntime.sleep(1); socket.create_connection(('echo', 8126))\n"
         "end = socket.socket(type=socket.SOCK_DGRAM); end.settimeout(5)\n"
@@ -286,8 +286,8 @@ ASKS = ("import socket, time\ntime.sleep(1); socket.create_connection(('echo', 8
     ("echo", 8125, "ok"), ("localhost", 8125, "ok"), ("statsd.example", 8125, "ok"),
     ("echo", 8127, "violation"), ("time.example", 123, "unknown")])
 def test_an_application_sends_datagrams_to_its_machines(host, port, verdict):
-    app = sdb.App([sdb.Program(command=[sys.executable, "-c", ASKS.format(host, port)])],
-                  machines=[sdb.Machine("echo", [sys.executable, "-c", ECHO], ports=[8126])])
+    app = sdb.App(processes=[sdb.Program(sys.executable, "-c", ASKS.format(host, port))],
+                  machines=[sdb.Machine([sys.executable, "-c", ECHO], name="echo")])
     found = sdb.Test(workload=app).simulate(0)
     assert found.verdict == verdict, found.detail
     assert ("a datagram to time.example:123" in found.detail) == (verdict == "unknown")
@@ -321,12 +321,12 @@ def print_clocks():
     import time
 
     time.sleep(5)
-    print(f"clocks {time.monotonic():.0f} {time.process_time():.0f}")
+    print(f"{time.monotonic():.0f} {time.process_time():.0f}")
 
 
 def test_processes_on_greenlets_have_clocks_of_their_own_too():
-    found = sdb.Test(workload=sdb.App([print_clocks, print_clocks])).simulate(0)
-    (one, used), (other, _) = re.findall(r"clocks (\d+) (\d+)", "\n".join(map(str, found.explain().events)))
+    found = sdb.Test(workload=sdb.App(processes=[print_clocks, print_clocks])).simulate(0)
+    (one, used), (other, _) = (event.text.split() for event in found.events if event.kind == "output")
     assert one != other and used == "0"
 
 
@@ -350,7 +350,7 @@ def test_the_doctor_says_what_to_change():
     (["--seconds", "2", "--", "sleep", "9"], 0, "still runs after 2 s"),
     (["--", sys.executable, "-c", "import ctypes; ctypes.CDLL(None).msgget(0, 0)"], 1,
      r"refused:\n  msgget  the program gets an error"),
-    (["--", "cat", "/proc/net/arp"], 1, r"status 1 .*\n  \| cat: .*\n.*\n  /proc/net/arp  most programs"),
+    (["--", "cat", "/proc/net/arp"], 1, r"status 1 .*\n  \| .*cat: .*\n.*\n  /proc/net/arp  most programs"),
     (["--", "no-such-program"], 2, "no-such-program: no such program")])
 def test_the_doctor_lists_what_a_program_is_refused(words, status, said):
     ended = doctor(*words)

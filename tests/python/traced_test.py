@@ -439,7 +439,7 @@ time.sleep(99)
     @pytest.mark.parametrize(("power", "setup", "noticed"), [
         (0, "", [1]), (1, "", []), (1, "time.sleep(3); connection.send(b'x')", [3]),
         (1, "connection.setsockopt(1, socket.SO_KEEPALIVE, 1); "
-            "connection.setsockopt(6, socket.TCP_KEEPIDLE, 5)", [6])])
+            "connection.setsockopt(6, socket.TCP_KEEPIDLE, 5)", [5])])
     def test_a_machine_without_power_is_silent_until_it_is_asked(self, power, setup, noticed):
         world = simulate(SERVER + "time.sleep(99)",
                          f"{CLIENT}{setup}\ntry: connection.recv(1)\n"

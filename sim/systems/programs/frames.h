@@ -40,7 +40,7 @@ struct Frame {
     // ---- Turns.
     kRun,          // number: the monotonic clock; id: the wall clock; token: the run's time
     kReportFiles,  // asks for the changes of files that are not reported at once
-    kKill,         // asks what the kernel does to the connections of programs that are killed
+    kKill,         // asks what a kill does to the connections; number: the monotonic clock
     kIdle,         // number: the monotonic clock; id: when to run again; token: the digest so far
 
     // ---- Processes.

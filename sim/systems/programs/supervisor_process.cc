@@ -165,11 +165,11 @@ Frames SupervisorProcess::report_files() {
   return exchange({{Frame::Kind::kReportFiles}}).frames;
 }
 
-Frames SupervisorProcess::close_sockets() {
+Frames SupervisorProcess::close_sockets(Instant now) {
   if (!first_turn_.empty()) return {};
   Frames resets;
   boot_.closed_ports_.clear();
-  for (Frame& frame : exchange({{Frame::Kind::kKill}}).frames) {
+  for (Frame& frame : exchange({{Frame::Kind::kKill, 0, (now + boot_.origin_).ns}}).frames) {
     if (frame.kind == Frame::Kind::kClosedPort) boot_.closed_ports_.push_back(frame);
     if (frame.kind == Frame::Kind::kReset) resets.push_back(frame);
   }

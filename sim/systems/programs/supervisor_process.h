@@ -93,7 +93,7 @@ class SupervisorProcess {
   Frames report_files();
   // Before the programs are killed on a machine that keeps its power. Gives a kReset for each
   // connection that does not end in order. No other call may follow but report_files().
-  Frames close_sockets();
+  Frames close_sockets(Instant now);
 
  private:
   class CorePin;

@@ -171,6 +171,7 @@ def probe_a_terminal_edits_lines():
 def probe_a_terminal_sends_signals():
     pid, master = pty.fork()
     if pid == 0:
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
         os.execvp("sh", ["sh", "-c", "echo ready >/dev/tty; exec sleep 99"])
     text = read_until(master, b"\n")
     time.sleep(0.2)

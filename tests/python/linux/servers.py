@@ -102,7 +102,7 @@ class MongoClient(sdb.KeyValueClient):
 
 
 class Mongo(sdb.Cluster):
-    program, client_type, timeout, cpu_limit = "mongod", MongoClient, 120, 60
+    program, client_type, timeout, cpu_limit = "mongod", MongoClient, 120, 20
 
     def command(self, node):
         (node.folder / "data").mkdir(exist_ok=True)

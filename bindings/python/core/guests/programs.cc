@@ -155,8 +155,8 @@ class SteppedMachine {
   void write_back() {
     if (const auto disk = disk_.lock(); disk && supervisor_) disk->write_back(*supervisor_);
   }
-  py::list close_sockets() {
-    return from_frames(supervisor_ ? supervisor_->close_sockets() : sim::Frames{});
+  py::list close_sockets(std::int64_t now) {
+    return from_frames(supervisor_ ? supervisor_->close_sockets(Instant{now}) : sim::Frames{});
   }
   py::bytes close(bool loses_power) {
     const auto disk = disk_.lock();
@@ -204,7 +204,7 @@ void bind_programs(py::module_& module) {
       .def("files", &SteppedMachine::files, "What is on its disk, as a Launch takes it.")
       .def("has_input", &SteppedMachine::has_input, "Whether its disk has answered a request.")
       .def("write_back", &SteppedMachine::write_back, "Makes all that is on its disk durable.")
-      .def("close_sockets", &SteppedMachine::close_sockets,
+      .def("close_sockets", &SteppedMachine::close_sockets, py::arg("now"),
            "Before a kill without a loss of power. Gives the resets that this sends, as outputs.")
       .def("close", &SteppedMachine::close, py::arg("loses_power") = false,
            "Kills the programs. Returns what a loss of power has taken from its disk, in words.");

@@ -62,9 +62,9 @@ class SupervisedMachine:
         """What a machine without a simulated disk holds in its place."""
         return self._machine.files()
 
-    def resets_at_kill(self) -> list[int]:
+    def resets_at_kill(self, now: int) -> list[int]:
         """The connections that a kill does not end in order. Only `close` may follow."""
-        return [connection for _, connection, _, _ in self._machine.close_sockets()]
+        return [connection for _, connection, _, _ in self._machine.close_sockets(now)]
 
     def close(self, loses_power: bool = False) -> str:
         """Kills all that still runs on it. Returns what a loss of power has taken, in words."""

@@ -35,7 +35,7 @@ class GreenletLife:
     def sync(self) -> None:
         """It has no disk."""
 
-    def resets_at_kill(self) -> list[int]:
+    def resets_at_kill(self, now: int) -> list[int]:
         """Its connections have no buffers in which input could lie unread."""
         return []
 

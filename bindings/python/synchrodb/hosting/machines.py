@@ -212,7 +212,7 @@ class HostedMachines:
         if loses_power:
             process.lost_power_at = self.now
             self.host.set_power(process.client, False)
-        resets = [] if process.life is None or loses_power else process.life.resets_at_kill()
+        resets = process.life.resets_at_kill(self.now) if process.life and not loses_power else []
         if process.life is not None and (losses := process.life.end(loses_power)):
             folder = os.path.basename(process.data.path) if process.data else "data"
             self.note("the loss of power takes " + losses.replace(" data/", f" {folder}/"),

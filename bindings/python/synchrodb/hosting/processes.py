@@ -34,7 +34,7 @@ class Life(Protocol):
     def sync(self) -> None:
         """Makes all that it has written to its disk durable."""
 
-    def resets_at_kill(self) -> list[int]:
+    def resets_at_kill(self, now: int) -> list[int]:
         """The connections that a kill does not end in order. Only `end` may follow."""
 
     def end(self, loses_power: bool = False) -> str:

@@ -106,9 +106,9 @@ class SupervisedLife:
         """Makes all that it has written to its disk durable."""
         self._machine.write_back()
 
-    def resets_at_kill(self) -> list[int]:
+    def resets_at_kill(self, now: int) -> list[int]:
         """The connections that a kill does not end in order. Only `end` may follow."""
-        return self._machine.resets_at_kill()
+        return self._machine.resets_at_kill(now)
 
     def end(self, loses_power: bool = False) -> str:
         """Kills it if it still runs. Returns what a loss of power has taken, in words."""

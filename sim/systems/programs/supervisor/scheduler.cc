@@ -40,6 +40,7 @@ void Scheduler::take_turn(const Frames& frames) {
   if (last.kind == Frame::Kind::kReportFiles) {
     machine_.disk.report();
   } else if (last.kind == Frame::Kind::kKill) {
+    machine_.clock.advance(std::max<Nanoseconds>(last.number - machine_.clock.now(), 0));
     machine_.network.close_all();
     machine_.network.table.report_closed_ports(machine_.outbox);
   } else {

@@ -50,7 +50,11 @@ class Journal:
         data = binascii.hexlify(marshal.dumps(records))
         line = b"%08x %b\n" % (binascii.crc32(data), data)
         while line:
-            line = line[os.write(self.file, line):]
+            line = line[self.write(line):]
+
+    def write(self, data):
+        """Returns how many bytes it has written."""
+        return os.write(self.file, data)
 
     def sync(self):
         os.fdatasync(self.file)

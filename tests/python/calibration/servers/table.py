@@ -24,7 +24,8 @@ SKEW = nemesis.clock(offset_ms=-5_000, every=3, lasting=2)
 DELAY = nemesis.delay(at=0.5, min_us=50_000, mean_us=20_000)
 SWARM = nemesis.swarm("crash", "restart", "pause", "partition", "one-way-loss", "delay",
                       "link-bias", "clock-offset", "clock-step", "clock-strobe")
-#: Real processes keep their page cache, and their disks do not fail.
+#: Real processes share one kernel and keep its page cache, their disks do not fail, and their
+#: connections pass through a proxy.
 NEEDS_SIMULATOR = None
 
 
@@ -38,6 +39,8 @@ class Bug(NamedTuple):
     #: The property that is violated, unless it is that of the workload's checker.
     violates: str = ""
     file: str = "bugs.py"
+    #: For a bug that needs a coincidence: what strikes it in the simulator, in place of the swarm.
+    faults: nemesis.Nemesis | None = None
 
 
 class Oddity(NamedTuple):
@@ -48,7 +51,7 @@ class Oddity(NamedTuple):
 
 REDIS_RAFT, NATS, HAZELCAST = "Redis-Raft 1b3fbf6", "NATS 2.12.1", "Hazelcast 3.8.3"
 BUFSTREAM, DGRAPH = "Bufstream 0.1.0", "Dgraph 1.0.2"
-UNSEEN = "unseen.py"
+UNSEEN, OF_KERNEL = "unseen.py", "kernel_bugs.py"
 
 BUGS = [
     Bug("OneNodeForgets", NATS, "counter set register list_append bank", CRASH),
@@ -94,6 +97,16 @@ BUGS = [
         "liveness", UNSEEN),
     Bug("LeadsOnAfterDiskError", "", "register set", NEEDS_SIMULATOR, "liveness", UNSEEN),
     Bug("ExitsWhenClockStepsBack", "", "register set", SKEW, "node-exit", UNSEEN),
+    Bug("SyncsOnlyItsIndex", "", "set register", NEEDS_SIMULATOR, file=OF_KERNEL),
+    Bug("TakesAioForSync", "", "set register", NEEDS_SIMULATOR, file=OF_KERNEL),
+    Bug("BindsWithoutReuse", "", "register", NEEDS_SIMULATOR, "node-exit", OF_KERNEL),
+    Bug("StampsWithMonotonicClock", "", "register cas_register", NEEDS_SIMULATOR, file=OF_KERNEL),
+    Bug("ExitsWhenLinkTimesOut", "", "register", NEEDS_SIMULATOR, "node-exit", OF_KERNEL),
+    Bug("TakesEndOfStreamForHandover", "", "set monotonic", NEEDS_SIMULATOR, file=OF_KERNEL,
+        faults=nemesis.crash(at=5, targets="leader", power_loss=False)),
+    Bug("TakesSendForDelivery", "", "set", NEEDS_SIMULATOR, file=OF_KERNEL,
+        faults=nemesis.partition(sides=[[0, 1], [2]], at=5, lasting=3)
+        + nemesis.crash(at=5.5, targets=[2], down_ms=5_000)),
 ]
 
 ODDITIES = [

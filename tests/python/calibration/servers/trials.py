@@ -15,15 +15,16 @@ _MARK = "the behaviour has shown"
 
 
 @functools.cache  # a new test's first run is made twice
-def _simulated_test(behaviour, workload):
+def _simulated_test(row, workload):
     """A seed costs about one CPU second at this length and rate."""
     return sdb.Test(time_limit=20, workload=getattr(sdb.workloads, workload)(rate=10),
-                    nemesis=sdb.nemesis.swarm(), system=Calibrated(behaviour))
+                    nemesis=getattr(row, "faults", None) or sdb.nemesis.swarm(),
+                    system=Calibrated(f"{row.file}:{row.name}"))
 
 
 def simulate(row, workload, seed):
-    """One run under the default swarm."""
-    return _simulated_test(f"{row.file}:{row.name}", workload).simulate(seed)
+    """One run under the default swarm, or the faults of a bug that names some."""
+    return _simulated_test(row, workload).simulate(seed)
 
 
 def on_processes(row, workload, seed):

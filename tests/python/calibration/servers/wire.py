@@ -70,9 +70,12 @@ class Connection:
             data = self.socket.recv(1 << 16)
         except BlockingIOError:
             return
-        except OSError:
-            data = b""
+        except OSError as error:
+            self.on_error(error)
+            self.close()
+            return
         if not data:
+            self.on_end()
             self.close()
         self.input += data
         while self.open and (words := self._take_command()):
@@ -98,8 +101,15 @@ class Connection:
             self.output = self.output[self.socket.send(self.output):]
         except BlockingIOError:
             pass
-        except OSError:
+        except OSError as error:
+            self.on_error(error)
             self.close()
+
+    def on_error(self, error):
+        """A behaviour may replace this. The connection is closed afterwards."""
+
+    def on_end(self):
+        """The same, when the peer has closed it in order."""
 
     def close(self):
         self.socket.close()
