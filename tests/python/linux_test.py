@@ -15,6 +15,7 @@ from pathlib import Path
 import pytest
 import synchrodb as sdb
 from linux import servers
+from refusals_test import FORGET, OUTAGE, judge
 from synchrodb import _core
 from traced_test import (CLIENT, LOSE_ALL, SECOND, SERVER, crash, needs_supervisor, refusals_of, run,
                          simulate)
@@ -155,6 +156,22 @@ def test_a_loss_says_if_ext4_would_have_kept_more(code, lost, is_beyond):
     assert world.lines() == [lost] and losses.endswith(_core.BEYOND_EXT4) == is_beyond
     on_ext4 = after_a_loss_of_power(code, 1, lose_all, **{"ext4-defaults": 1})
     assert on_ext4.lines() == ["new" if is_beyond else lost]
+
+
+#: The server's sync replaces its file by a copy that is not synced.
+SYNCS_ONLY_THE_NAME = """
+def replace(file, fsync=os.fsync):
+    os.write(new("copy"), os.pread(file, 1 << 20, 0)); os.rename("copy", "list"); fsync(os.open(".", 0))
+os.fsync = replace
+"""
+
+
+@pytest.mark.parametrize("start, said", [
+    (SYNCS_ONLY_THE_NAME, ["The violation needs that"]),
+    (SYNCS_ONLY_THE_NAME + FORGET, ["The violation does not need that"]), ("os.fsync = int", [])])
+def test_a_violation_says_if_it_needs_more_than_ext4_loses(start, said):
+    found = judge(start, nemesis=OUTAGE + sdb.nemesis.disk("lost-writes", at=0, lasting=3, ppm=10**6))
+    assert found.violated == "set" and re.findall(r"The violation [\w ]+", found.detail) == said, found.detail
 
 
 def test_a_full_disk_gives_a_short_write_and_shows_in_statvfs():

@@ -38,7 +38,7 @@ REFUSED = {
     "new('/run/a'); os.rename('/run/a', 'moved')": "of /run/a",
     "os.utime('/etc/hostname')": "a change of the real file /etc/hostname",
     "open('/proc/net/arp')": "/proc/net/arp",
-    "open(f'/proc/{os.getpid()}/smaps')": "/smaps",
+    "open(f'/proc/{os.getpid()}/schedstat')": "/schedstat",
     "os.stat('/sys/class/block')": "/sys/class/block",
     "open('/dev/kmsg')": "/dev/kmsg",
     "Socket(AF_PACKET)": "sockets of the family 17",
@@ -137,8 +137,8 @@ LATE_EXIT = "age < 2 or sys.exit(5)"
     ("libc.msgget(0, 0)", LATE_EXIT, None, "node-exit", "msgget"),
     ("", f"attempt('Socket(AF_PACKET)'); {LATE_EXIT}", None, "node-exit", "family 17"),
     ("attempt('Socket(AF_PACKET)'); is_restart and sys.exit(5)", "", OUTAGE, "node-exit", "family 17"),
-    ("attempt(\"open(f'/proc/{os.getpid()}/smaps')\"); is_restart and time.sleep(999)", "", OUTAGE,
-     "liveness", "/proc/PID/smaps")])
+    ("attempt(\"open(f'/proc/{os.getpid()}/schedstat')\"); is_restart and time.sleep(999)", "", OUTAGE,
+     "liveness", "/proc/PID/schedstat")])
 def test_a_refusal_that_cannot_have_caused_a_violation_stands_beside_it(start, serving, nemesis,
                                                                         violated, named):
     found = judge(start, serving, nemesis=nemesis)

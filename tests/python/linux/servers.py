@@ -102,7 +102,9 @@ class MongoClient(sdb.KeyValueClient):
 
 
 class Mongo(sdb.Cluster):
-    program, client_type, timeout, cpu_limit = "mongod", MongoClient, 120, 20
+    """Version 8.0. A new primary of 8.3 counts in a loop until another thread runs."""
+
+    program, client_type, timeout = "mongod", MongoClient, 120
 
     def command(self, node):
         (node.folder / "data").mkdir(exist_ok=True)
@@ -143,7 +145,7 @@ class GaleraClient(sdb.KeyValueClient):
 class Galera(sdb.Cluster):
     """MariaDB, whose nodes get their first state by rsync."""
 
-    program, client_type, timeout, cpu_limit = "mariadbd", GaleraClient, 180, 60
+    program, client_type, timeout = "/usr/sbin/mariadbd", GaleraClient, 180
 
     def prepare(self, node):
         return ["sh", "-ec", f"""

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterable
 from .. import _core
 from ..verdict import Finding
 
-_PROMISE = ("Neither ext4 nor XFS promises to keep what was lost, but ext4 with its default options "
-            "would have kept some of it.")
+_PROMISE = ("Neither ext4 nor XFS promises to keep what was lost, but ext4 with its default "
+            "options would have kept some of it.")
 
 
 def weighed_for_ext4(finding: Finding, losses: Iterable[str], plan: _core.Plan,

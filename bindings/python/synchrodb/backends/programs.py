@@ -322,10 +322,14 @@ class Programs(OnSystem):
 
     def _weigh_for_ext4(self, done: Execution, plan: _core.Plan, violated: str) -> None:
         losses = [each.text for each in done.details.machine_events if each.kind == "power-lost"]
-        index = [each.violated for each in done.findings].index(violated)
-        done.findings[index] = weighed_for_ext4(
-            done.findings[index], losses, plan,
-            lambda other: conclude(self._until_settled(other, {})[1].findings, plan.tolerated).violated)
+
+        def violated_by(other: _core.Plan) -> str:
+            return conclude(self._until_settled(other, {})[1].findings, plan.tolerated).violated
+
+        for index, each in enumerate(done.findings):
+            if each is not None and each.violated == violated:
+                done.findings[index] = weighed_for_ext4(each, losses, plan, violated_by)
+                return
 
     def _until_settled(self, plan: _core.Plan,
                        record: dict[str, Any]) -> tuple[_core.Plan, Execution]:

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import ipaddress
 import struct
 from typing import TYPE_CHECKING, Any
 
-from .addresses import FIRST_ADDRESS, machine_number, node_named
+from .addresses import FIRST_ADDRESS, LOCAL, machine_number, node_named
 from .processes import Process
 
 if TYPE_CHECKING:
@@ -45,7 +44,8 @@ class Datagrams:
 
     def deliver(self) -> None:
         """Passes on what has arrived."""
-        for client, port, sender, its_port, data in self.host.datagrams() if self._by_endpoint else ():
+        arrived = self.host.datagrams() if self._by_endpoint else ()
+        for client, port, sender, its_port, data in arrived:
             process = self._by_endpoint[self.host.endpoint_of(client)]
             peer = self._by_endpoint.get(sender)
             usual = int(FIRST_ADDRESS) + (machine_number(peer.index) if peer else sender)
@@ -69,8 +69,8 @@ class Datagrams:
             self._spellings[process, endpoint, to_port] = address
             self.host.send_datagram(process.client, port, endpoint, to_port, data)
         elif data is not None:
-            is_known = ipaddress.IPv4Address(address) == ipaddress.IPv4Address("127.0.0.1")
-            lacking = b"" if is_known or self._directory.called(name) else f"{host}:{to_port}".encode()
+            is_known = name == LOCAL[0] or self._directory.called(name)
+            lacking = b"" if is_known else f"{host}:{to_port}".encode()
             process.news.append((port, "unreachable", packed(address, to_port, lacking)))
 
     def _join(self, process: Process) -> None:
@@ -86,4 +86,4 @@ class Datagrams:
             if process is named or machine_number(process.index) == number:
                 return endpoint
         binder = None if named else self._binders.get(port)
-        return binder and int(self.host.endpoint_of(binder.client))
+        return None if binder is None else int(self.host.endpoint_of(binder.client))

@@ -96,7 +96,7 @@ class Hosts(contextlib.ExitStack):
         return self.refusals.weigh(excused(finding, excuse) or finding)
 
     def _origin_of_clock(self, process: Process) -> int:
-        """The monotonic clock of a process on greenlets minus the run's, as under the supervisor."""
+        """The monotonic clock of a process on greenlets minus the run's, as on any machine."""
         rng = random.Random(f"{self._seed} {process.index} {process.lost_power_at}")
         if process.lost_power_at < 0:
             return rng.randrange(1_000, 101_000) * 10**9

@@ -153,6 +153,7 @@ class Network:
 
     def delivered(self, process: Process, number: int, state: str, data: bytes) -> None:
         """News has reached a process."""
+        self.exchanges += state == "datagram" and process.role != "machine" and not process.is_agent
         connection = self._connections.get(process, {}).get(number)
         if connection is None or state in ("signal", "accepted", "datagram", "unreachable"):
             return

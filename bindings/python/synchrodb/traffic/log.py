@@ -123,7 +123,8 @@ class TrafficLog:
         self.ended(now, words + "; it may have run" * (how != "refused"))
         # Many servers close a connection right after their reply.
         if not (is_awaited or is_expected) and (how != "ended" or idle >= _LONG_IDLE_NS):
-            exchange.tell(words, "connection" if how in ("ended", "refused") else "notice").peer = ""
+            is_usual = how in ("ended", "refused")
+            exchange.tell(words, "connection" if is_usual else "notice").peer = ""
 
     def ended(self, now: int, why: str) -> None:
         """No more replies come. Open requests get `why` as their note."""

@@ -192,6 +192,11 @@ std::string process_status(Machine& machine, pid_t id, const std::string& folder
          "voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n";
 }
 
+std::string memory_map(Machine& /*machine*/, pid_t /*thread*/, const std::string& /*folder*/) {
+  return "00400000-02400000 rw-p 00000000 00:00 0 [heap]\nSize: 32768 kB\nRss: 32768 kB\n"
+         "Pss: 32768 kB\nPrivate_Dirty: 32768 kB\nSwap: 0 kB\n";
+}
+
 }  // namespace
 
 const std::map<std::string, std::string, std::less<>>& constant_proc_files() {
@@ -261,11 +266,8 @@ const std::map<std::string, ProcessFile, std::less<>>& files_of_process() {
   using Text = const std::string&;
   static const std::map<std::string, ProcessFile, std::less<>> kFiles{
       {"attr/current", [](Machine&, pid_t, Text) -> std::string { return "unconfined\n"; }},
-      {"smaps_rollup",
-       [](Machine&, pid_t, Text) -> std::string {
-         return "00400000-7ffffffff000 ---p 00000000 00:00 0 [rollup]\nRss: 32768 kB\n"
-                "Pss: 32768 kB\nPrivate_Dirty: 32768 kB\nSwap: 0 kB\n";
-       }},
+      {"smaps", memory_map},
+      {"smaps_rollup", memory_map},
       {"cgroup", [](Machine&, pid_t, Text) -> std::string { return "0::/\n"; }},
       {"coredump_filter", [](Machine&, pid_t, Text) -> std::string { return "00000033\n"; }},
       {"io",

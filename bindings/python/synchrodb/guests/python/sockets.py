@@ -16,11 +16,12 @@ from .scheduler import Strand, scheduler
 #: Looking at a socket takes about as long as reading a clock so many times.
 POLL_WEIGHT = 50
 FIRST_DESCRIPTOR = 1_000_000
+_TCP_USER_TIMEOUT = 18
 _KEEPALIVE = socket.SOL_SOCKET, socket.SO_KEEPALIVE
 #: The options that limit a connection's patience, in the simulator's order and with Linux's values.
 _LIMITS = {(socket.IPPROTO_TCP, name): usual for name, usual in (
     (socket.TCP_KEEPIDLE, 7_200), (socket.TCP_KEEPINTVL, 75), (socket.TCP_KEEPCNT, 9),
-    (socket.TCP_USER_TIMEOUT, 0), (socket.TCP_SYNCNT, 6))}
+    (_TCP_USER_TIMEOUT, 0), (socket.TCP_SYNCNT, 6))}
 #: The errors of a connection that is broken, by its state.
 ERRORS = {"reset": errno.ECONNRESET, "refused": errno.ECONNREFUSED, "timed-out": errno.ETIMEDOUT}
 
@@ -237,8 +238,8 @@ class Socket:
     def setsockopt(self, level: int, option: int, value: Any, *_: Any) -> None:
         """Only keepalive and the limits of patience have an effect."""
         if (level, option) == _KEEPALIVE or (level, option) in _LIMITS:
-            is_packed = not isinstance(value, int)
-            self._options[level, option] = int.from_bytes(value[:4], "little") if is_packed else value
+            self._options[level, option] = (
+                value if isinstance(value, int) else int.from_bytes(value[:4], "little"))
             self._tell_limits()
 
     def getsockopt(self, level: int, option: int, *size: int) -> int:
