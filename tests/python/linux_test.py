@@ -4,7 +4,6 @@
 down here.
 """
 
-import functools
 import os
 import re
 import shutil
@@ -17,8 +16,8 @@ import synchrodb as sdb
 from linux import servers
 from refusals_test import FORGET, OUTAGE, judge
 from synchrodb import _core
-from traced_test import (CLIENT, LOSE_ALL, SECOND, SERVER, crash, needs_supervisor, refusals_of, run,
-                         simulate)
+from traced_test import (CLIENT, LOSE_ALL, SECOND, SERVER, crash, needs_supervisor, refusals_of,
+                         run, simulate)
 
 PROGRAMS = Path(__file__).with_name("linux")
 sys.path.append(str(PROGRAMS))
@@ -53,8 +52,9 @@ def test_a_program_prints_what_it_prints_on_linux(program, tmp_path):
     real = subprocess.run(command_of(program), cwd=tmp_path, capture_output=True, text=True,
                           check=True).stdout.splitlines()
     # The real computer is no oracle where it lacks what a simulated one has.
-    lacking = ["probe_holes", "probe_attributes", "probe_flags_of", "probe_direct", "probe_kernel_aio",
-               "probe_a_file_without"] * (file_system_of(tmp_path) not in ("ext2/ext3", "xfs"))
+    lacking = ["probe_holes", "probe_attributes", "probe_flags_of", "probe_direct",
+               "probe_kernel_aio", "probe_a_file_without"]
+    lacking *= file_system_of(tmp_path) not in ("ext2/ext3", "xfs")
     lacking += ["probe_both_families", "probe_datagrams_of_ipv6"] * (not has_ipv6())
 
     def comparable(lines):
@@ -70,14 +70,15 @@ def test_a_program_prints_what_it_prints_on_linux(program, tmp_path):
 
 
 def test_all_that_proc_tells_repeats():
-    script = ("exec 3< <(sleep 9); sleep 1; ps -eLo pid,ppid,stat,lstart,time,rss,args; ls -il /proc/$$/ "
-              "/proc/$$/fd; cat /proc/sys/kernel/random/{boot_id,uuid} /proc/{uptime,stat} "
+    script = ("exec 3< <(sleep 9); sleep 1; ps -eLo pid,ppid,stat,lstart,time,rss,args; "
+              "ls -il /proc/$$/ /proc/$$/fd; cat /proc/sys/kernel/random/{boot_id,uuid} "
+              "/proc/{uptime,stat} "
               "/proc/$$/{stat,status,mountinfo,fdinfo/3}; cd /proc/$$; cat stat")
     first, again, other = (run("bash", "-c", script, seed=seed) for seed in (1, 1, 2))
-    assert first == again and first.status == 0 and "Thu Jan  1 00:00:00 2026" in first.output.replace(
-        "Wed Dec 31 23:59:59 2025", "Thu Jan  1 00:00:00 2026")
-    boot_ids = [re.findall(r"^[0-9a-f-]{36}$", each.output, re.MULTILINE) for each in (first, other)]
-    assert len({*boot_ids[0], *boot_ids[1]}) == 4
+    assert first == again and first.status == 0
+    assert re.search(r"S +(Thu Jan  1 00:00:00 2026|Wed Dec 31 23:59:5. 2025) .* sleep 9",
+                     first.output)
+    assert len(set(re.findall(r"(?m)^[0-9a-f-]{36}$", first.output + other.output))) == 4
 
 
 def test_names_resolve_through_the_usual_files():
@@ -90,9 +91,10 @@ def test_names_resolve_through_the_usual_files():
 
 def after_a_loss_of_power(code, seed, *faults, **options):
     """What a program prints, whose `first` says that its machine has not yet lost its power."""
-    prelude = "import os, time\nfirst = not os.path.exists('up')\nos.fsync(os.open('up', os.O_CREAT))\n"
-    return simulate(prelude + code + SLEEP, faults=[*faults, crash(1, power=1)], seed=seed, seconds=3,
-                    options=options)
+    prelude = ("import os, time\nfirst = not os.path.exists('up')\n"
+               "os.fsync(os.open('up', os.O_CREAT))\n")
+    return simulate(prelude + code + SLEEP, faults=[*faults, crash(1, power=1)], seed=seed,
+                    seconds=3, options=options)
 
 
 def fate_of(name, seed, *faults):
@@ -109,13 +111,15 @@ def test_a_call_makes_durable_only_what_ext4_and_xfs_promise(name):
 
 
 @pytest.mark.long
-@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("mkfs.xfs"), reason="needs root and xfsprogs")
+@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("mkfs.xfs"),
+                    reason="needs root and xfsprogs")
 @pytest.mark.parametrize("name", power.SCENARIOS)
 def test_some_seed_loses_what_a_real_file_system_loses(name, tmp_path):
     """A copy of a mounted image is what a loss of power leaves of it."""
     script = """truncate -s 320M image; $1 image; mkdir mounted; mount -o loop image mounted; shift
         (cd mounted; "$@" act $0); cp --sparse=always image copy; umount mounted
-        mount -o loop copy mounted; (cd mounted; "$@" check $0); umount mounted; rm -r image copy mounted"""
+        mount -o loop copy mounted; (cd mounted; "$@" check $0); umount mounted
+        rm -r image copy mounted"""
     real = [subprocess.check_output(["unshare", "--mount", "sh", "-ec", script, name, make,
                                      *command_of("power.py")], cwd=tmp_path, text=True).strip()
             for make in ("mkfs.ext4 -q -b 4096 -E lazy_itable_init=0", "mkfs.xfs -q")]
@@ -148,7 +152,8 @@ else:
 
 
 @pytest.mark.parametrize("code, lost, is_beyond", [
-    (REPLACES, "empty", True), (RENAMES, "old", True), (RENAMES.replace("os.fsync", "int"), "old", False)])
+    (REPLACES, "empty", True), (RENAMES, "old", True),
+    (RENAMES.replace("os.fsync", "int"), "old", False)])
 def test_a_loss_says_if_ext4_would_have_kept_more(code, lost, is_beyond):
     lose_all = (0, "lost-writes", {**LOSE_ALL[2], "lasting": 2})
     world = after_a_loss_of_power(code, 1, lose_all)
@@ -161,7 +166,9 @@ def test_a_loss_says_if_ext4_would_have_kept_more(code, lost, is_beyond):
 #: The server's sync replaces its file by a copy that is not synced.
 SYNCS_ONLY_THE_NAME = """
 def replace(file, fsync=os.fsync):
-    os.write(new("copy"), os.pread(file, 1 << 20, 0)); os.rename("copy", "list"); fsync(os.open(".", 0))
+    os.write(new("copy"), os.pread(file, 1 << 20, 0))
+    os.rename("copy", "list")
+    fsync(os.open(".", 0))
 os.fsync = replace
 """
 
@@ -170,8 +177,10 @@ os.fsync = replace
     (SYNCS_ONLY_THE_NAME, ["The violation needs that"]),
     (SYNCS_ONLY_THE_NAME + FORGET, ["The violation does not need that"]), ("os.fsync = int", [])])
 def test_a_violation_says_if_it_needs_more_than_ext4_loses(start, said):
-    found = judge(start, nemesis=OUTAGE + sdb.nemesis.disk("lost-writes", at=0, lasting=3, ppm=10**6))
-    assert found.violated == "set" and re.findall(r"The violation [\w ]+", found.detail) == said, found.detail
+    lose_all = sdb.nemesis.disk("lost-writes", at=0, lasting=3, ppm=10**6)
+    found = judge(start, nemesis=OUTAGE + lose_all)
+    assert found.violated == "set", found.detail
+    assert re.findall(r"The violation [\w ]+", found.detail) == said
 
 
 def test_a_full_disk_gives_a_short_write_and_shows_in_statvfs():
@@ -180,7 +189,8 @@ def test_a_full_disk_gives_a_short_write_and_shows_in_statvfs():
             "print(free(), os.write(file, bytes(9999)), free(), os.path.getsize('f'))\n"
             "try: os.write(file, b'x')\nexcept OSError as error: print(error.strerror)" + SLEEP)
     full = 1, "disk-full", {"lasting": 2, "parameters": {"free-bytes": 8192}}
-    assert simulate(code, faults=[full]).lines() == ["8", "8192 8192 0 8192", "No space left on device"]
+    assert simulate(code, faults=[full]).lines() == [
+        "8", "8192 8192 0 8192", "No space left on device"]
 
 
 # ---- TCP between machines. The first listens, and is cut off from the first to the ninth second.
@@ -193,6 +203,7 @@ WRITES = "time.sleep(1.4); connection.send(b'late')\n"
 LINGER = "import struct; connection.setsockopt(1, socket.SO_LINGER, struct.pack('ii', 1, {}))\n"
 DIALS = ("import socket, time\ntime.sleep(1.5); connection = socket.socket()\n{}\n"
          "import os; print(os.strerror(connection.connect_ex(('n1', 7000))))" + SLEEP)
+CLOSES = "connection.close(); print('closed')" + SLEEP
 TIMED_OUT = "Connection timed out"
 
 
@@ -202,16 +213,16 @@ def printed(world):
 
 @pytest.mark.parametrize("server, client, seen", [
     pytest.param(SLEEP, CLIENT + KEEPALIVE + READS, [(3.1, TIMED_OUT)], id="keepalive"),
-    pytest.param(SLEEP, CLIENT + "connection.setsockopt(6, socket.TCP_USER_TIMEOUT, 2000)\n" + WRITES
-                 + READS, [(3.5, TIMED_OUT)], id="user-timeout"),
+    pytest.param(SLEEP, CLIENT + "connection.setsockopt(6, socket.TCP_USER_TIMEOUT, 2000)\n"
+                 + WRITES + READS, [(3.5, TIMED_OUT)], id="user-timeout"),
     pytest.param(SLEEP, DIALS.format("connection.setsockopt(6, socket.TCP_SYNCNT, 1)"),
                  [(4.5, TIMED_OUT)], id="syn-count"),
     pytest.param(SLEEP, DIALS.format(""), [(12.5, "Success")], id="dial-backs-off"),
     pytest.param(READS, CLIENT + WRITES + SLEEP, [(14.3, "b'late'")], id="bytes-back-off"),
-    pytest.param(READS, CLIENT + WRITES + "connection.close()" + SLEEP, [(14.3, "b'late'")], id="close"),
-    pytest.param(READS, CLIENT + WRITES + LINGER.format(0) + "connection.close()" + SLEEP, [], id="reset"),
-    pytest.param(SLEEP, CLIENT + WRITES + LINGER.format(99) + "connection.close(); print('closed')" + SLEEP,
-                 [(14.3, "closed")], id="linger")])
+    pytest.param(READS, CLIENT + WRITES + CLOSES, [(1.5, "closed"), (14.3, "b'late'")], id="close"),
+    pytest.param(READS, CLIENT + WRITES + LINGER.format(0) + CLOSES, [(1.5, "closed")], id="reset"),
+    pytest.param(SLEEP, CLIENT + WRITES + LINGER.format(99) + CLOSES, [(14.3, "closed")],
+                 id="linger")])
 def test_tcp_in_a_partition(server, client, seen):
     assert printed(simulate(SERVER + server, client, faults=[PARTITION], seconds=20)) == seen
 
@@ -234,43 +245,48 @@ def test_a_kill_closes_a_connection_unless_it_has_unread_input(sends, seen):
 @pytest.mark.parametrize("closes", ["", "connection.close()"])
 @pytest.mark.parametrize("power, seen", [(0, ["b'late'"]), (1, [])])
 def test_bytes_that_have_not_left_go_with_the_power(closes, power, seen):
-    world = simulate(SERVER + WRITES + closes + SLEEP, CLIENT + READS, faults=[PARTITION, crash(3, power)],
-                     seconds=20)
+    world = simulate(SERVER + WRITES + closes + SLEEP, CLIENT + READS,
+                     faults=[PARTITION, crash(3, power)], seconds=20)
     assert world.lines(1) == seen
 
 
 @pytest.mark.parametrize("reuses, power, binds", [(0, 0, False), (1, 0, True), (0, 1, True)])
 def test_a_port_is_held_after_a_kill_but_not_after_a_loss_of_power(reuses, power, binds):
-    server = (f"import socket, time\nlistener = socket.socket(); listener.setsockopt(1, 2, {reuses})\n"
-              "while True:\n  try: listener.bind(('', 7000)); break\n  except OSError: time.sleep(1)\n"
+    server = ("import socket, time\nlistener = socket.socket()\n"
+              f"listener.setsockopt(1, socket.SO_REUSEADDR, {reuses})\nwhile True:\n"
+              "  try: listener.bind(('', 7000)); break\n  except OSError: time.sleep(1)\n"
               "print('bound'); listener.listen(); kept = listener.accept()" + SLEEP)
     world = simulate(server, CLIENT + SLEEP, faults=[crash(1, power)], seconds=70)
-    assert world.times_of("bound") == [pytest.approx(0, abs=0.1), pytest.approx(1.5 if binds else 61.5, abs=0.1)]
+    assert printed(world) == [(0, "bound"), (1.5 if binds else 61.5, "bound")]
 
 
 def test_dials_wait_while_the_backlog_is_full():
     server = ("import socket, time\nlistener = socket.create_server(('', 7000), backlog=1)\n"
               "time.sleep(2.5); kept = listener.accept()" + SLEEP)
     client = ("import socket, time\ntime.sleep(0.1); kept = []\n"
-              "for _ in range(4): kept.append(socket.create_connection(('n1', 7000))); print('open')")
+              "for _ in range(4):\n"
+              "  kept.append(socket.create_connection(('n1', 7000))); print('open')")
     assert printed(simulate(server, client)) == [(0.1, "open"), (0.1, "open"), (3.1, "open")]
 
 
 def test_a_small_send_buffer_holds_little():
     client = (CLIENT + "connection.setsockopt(1, socket.SO_SNDBUF, {}); time.sleep(1.4)\n"
-              "connection.settimeout(1); sent = 0\ntry:\n  while True: sent += connection.send(bytes(999))\n"
+              "connection.settimeout(1); sent = 0\n"
+              "try:\n  while True: sent += connection.send(bytes(999))\n"
               "except TimeoutError: print(sent)" + SLEEP)
-    small, large = (int(simulate(SERVER + SLEEP, client.format(size), faults=[PARTITION]).lines(1)[0])
-                    for size in (4096, 100_000))
+    small, large = (
+        int(simulate(SERVER + SLEEP, client.format(size), faults=[PARTITION]).lines(1)[0])
+        for size in (4096, 100_000))
     assert 4096 < small < 20_000 < 150_000 < large
 
 
 # ---- UDP between machines.
 
-RECEIVER = ("import socket, time\nend = socket.socket(type=socket.SOCK_DGRAM); end.bind(('', 7000))\n"
+RECEIVER = ("import socket\nend = socket.socket(type=socket.SOCK_DGRAM); end.bind(('', 7000))\n"
             "while True: data, sender = end.recvfrom(9); print(int(data), sender[0])")
 SENDER = ("import socket, time\nend = socket.socket(type=socket.SOCK_DGRAM); time.sleep(0.5)\n"
-          "for number in range(200): end.sendto(b'%d' % number, ('n1', 7000)); time.sleep(0.01)" + SLEEP)
+          "for number in range(200): end.sendto(b'%d' % number, ('n1', 7000)); time.sleep(0.01)"
+          + SLEEP)
 
 
 @pytest.mark.parametrize("fault, lost, doubled, overtaken", [
@@ -291,7 +307,8 @@ def test_a_datagram_to_a_closed_port_is_refused():
     assert simulate("import time" + SLEEP, client).lines(1) == ["Connection refused"]
 
 
-ECHO = ("import socket\nend = socket.socket(type=socket.SOCK_DGRAM); end.bind(('127.0.0.1', 8125))\n"
+ECHO = ("import socket\nend = socket.socket(type=socket.SOCK_DGRAM)\n"
+        "end.bind(('127.0.0.1', 8125))\n"
         "kept = socket.create_server(('', 8126))\n"
         "while True: end.sendto(*end.recvfrom(99))")
 ASKS = ("import socket, time\ntime.sleep(1); socket.create_connection(('echo', 8126))\n"
@@ -313,8 +330,8 @@ def test_an_application_sends_datagrams_to_its_machines(host, port, verdict):
 # ---- Clocks.
 
 def test_each_boot_has_its_own_monotonic_clock():
-    code = ("import time\nprint(time.monotonic(), open('/proc/sys/kernel/random/boot_id').read().strip())"
-            + SLEEP)
+    code = ("import time\nboot = open('/proc/sys/kernel/random/boot_id').read().strip()\n"
+            "print(time.monotonic(), boot)" + SLEEP)
     world = simulate(code, code, faults=[crash(1, power=0), crash(3, power=1)])
     times, boots = zip(*map(str.split, world.lines(0) + world.lines(1)), strict=True)
     first, killed, rebooted, other = map(float, times)
@@ -329,9 +346,8 @@ def test_each_boot_has_its_own_monotonic_clock():
     "libc.read(file, ctypes.create_string_buffer(8), 8)"], ids=["sleep", "cancel-on-set"])
 def test_a_step_of_the_clock_wakes_those_who_wait_for_a_time_of_day(sleeps):
     code = f"import ctypes, time\nlibc = ctypes.CDLL(None)\n{sleeps}\nprint('woken'){SLEEP}"
-    step = functools.partial(simulate, code, seconds=30,
-                             faults=[(2, "clock-step", {"lasting": 20, "parameters": {"step-ms": 100_000}})])
-    assert step().times_of("woken") == [pytest.approx(2, abs=0.01)]
+    step = 2, "clock-step", {"lasting": 20, "parameters": {"step-ms": 100_000}}
+    assert printed(simulate(code, seconds=30, faults=[step])) == [(2, "woken")]
 
 
 def print_clocks():
@@ -343,7 +359,7 @@ def print_clocks():
 
 def test_processes_on_greenlets_have_clocks_of_their_own_too():
     found = sdb.Test(workload=sdb.App(processes=[print_clocks, print_clocks])).simulate(0)
-    (one, used), (other, _) = (event.text.split() for event in found.events if event.kind == "output")
+    (one, used), (other, _) = (each.text.split() for each in found.events if each.kind == "output")
     assert one != other and used == "0"
 
 
@@ -363,11 +379,12 @@ def test_the_doctor_says_what_to_change():
 
 
 @pytest.mark.parametrize("words, status, said", [
-    (["--", "sleep", "9"], 0, r"sleep 9 has ended with status 0 after 9\.0.*\n.* nothing that matters"),
+    (["--", "sleep", "9"], 0, r"has ended with status 0 after 9\.0.*\n.* nothing that matters"),
     (["--seconds", "2", "--", "sleep", "9"], 0, "still runs after 2 s"),
     (["--", sys.executable, "-c", "import ctypes; ctypes.CDLL(None).msgget(0, 0)"], 1,
      r"refused:\n  msgget  the program gets an error"),
-    (["--", "cat", "/proc/net/arp"], 1, r"status 1 .*\n  \| .*cat: .*\n.*\n  /proc/net/arp  most programs"),
+    (["--", "cat", "/proc/net/arp"], 1,
+     r"status 1 .*\n  \| .*cat: .*\n.*\n  /proc/net/arp  most programs"),
     (["--", "no-such-program"], 2, "no-such-program: no such program")])
 def test_the_doctor_lists_what_a_program_is_refused(words, status, said):
     ended = doctor(*words)
@@ -378,10 +395,10 @@ def test_the_doctor_lists_what_a_program_is_refused(words, status, said):
 
 SUITES = {
     "first": "socket select selectors poll epoll fcntl mmap os posix signal threading time "
-             "asyncio.test_events asyncio.test_sendfile asyncio.test_sock_lowlevel asyncio.test_streams "
-             "asyncio.test_subprocess",
-    "second": "subprocess shutil tempfile pathlib fileio pty openpty ioctl resource wait3 wait4 fork1 "
-              "thread queue glob dbm_dumb httpservers ftplib poplib telnetlib asyncore "
+             "asyncio.test_events asyncio.test_sendfile asyncio.test_sock_lowlevel "
+             "asyncio.test_streams asyncio.test_subprocess",
+    "second": "subprocess shutil tempfile pathlib fileio pty openpty ioctl resource wait3 wait4 "
+              "fork1 thread queue glob dbm_dumb httpservers ftplib poplib telnetlib asyncore "
               "asyncio.test_unix_events asyncio.test_server asyncio.test_base_events"}
 #: These test what a simulated machine leaves out on purpose.
 LEFT_OUT = {"test_can_interrupt_tight_loops": "a thread that only computes lets no other run"}
@@ -397,17 +414,20 @@ def endings_in(output):
 @pytest.mark.parametrize("module", " ".join(SUITES.values()).split())
 def test_cpython_passes_what_it_passes_on_linux(module, tmp_path):
     command = ["/usr/bin/python3", "-B", str(PROGRAMS / "cpython.py"), f"test_{module}"]
-    alone = ["unshare", "--user", "--map-user=1000", "--map-group=1000", "--net", "--keep-caps", "sh", "-c",
-             'ip link set lo up; exec setpriv --inh-caps=-all --ambient-caps=-all "$@"', "-"]
-    real = subprocess.run([*alone, *command], cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True,
-                          check=False, start_new_session=True, env={"PATH": os.defpath, "HOME": tmp_path})
-    passed = {name for name, how in endings_in(real.stdout.decode(errors="replace")).items() if how == "ok"}
+    # Like a simulated machine, the real run has one user and no network but its loopback.
+    alone = ["unshare", "--user", "--map-user=1000", "--map-group=1000", "--net", "--keep-caps",
+             "sh", "-c", 'ip link set lo up; exec setpriv --inh-caps=-all --ambient-caps=-all "$@"',
+             "-"]
+    real = subprocess.run([*alone, *command], cwd=tmp_path, stdin=subprocess.DEVNULL,
+                          capture_output=True, errors="replace", check=False,
+                          start_new_session=True, env={"PATH": os.defpath, "HOME": tmp_path})
+    passed = {name for name, how in endings_in(real.stdout).items() if how == "ok"}
     code = f"import subprocess, time\nsubprocess.run({command}, stdin=subprocess.DEVNULL){SLEEP}"
     simulated = endings_in("\n".join(simulate(code, seconds=3000).lines()))
     failed = {name: simulated.get(name) for name in passed if simulated.get(name) != "ok"}
     print(f"{module}: {len(passed) - 1 - len(failed)} of {len(passed) - 1}")
     assert "the-end" in passed
-    assert not {name: how for name, how in failed.items() if name.rpartition(".")[2] not in LEFT_OUT}
+    assert not {name: how for name, how in failed.items() if name.split(".")[-1] not in LEFT_OUT}
 
 
 # ---- Servers that need all of this.

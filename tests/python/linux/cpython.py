@@ -7,7 +7,8 @@ import sys
 import unittest
 
 #: Other kinds of sockets, and what takes minutes.
-LEFT_OUT = re.compile("VSOCK|CAN|RDS|TIPC|QIPCRTR|Bluetooth|CryptoAPI|ISOTP|J1939|SCTP|UDPLITE|Stress")
+LEFT_OUT = re.compile(
+    "VSOCK|CAN|RDS|TIPC|QIPCRTR|Bluetooth|CryptoAPI|ISOTP|J1939|SCTP|UDPLITE|Stress")
 RESULTS = os.dup(1)
 
 
@@ -22,8 +23,8 @@ class Result(unittest.TestResult):
         self.before = len(self.errors), len(self.failures), len(self.skipped)
 
     def stopTest(self, test):
-        news = [entry[1] for kind, known in zip((self.errors, self.failures, self.skipped), self.before,
-                                                strict=True) for entry in kind[known:]]
+        kinds = zip((self.errors, self.failures, self.skipped), self.before, strict=True)
+        news = [entry[1] for kind, known in kinds for entry in kind[known:]]
         ending = news[0].strip().splitlines()[-1][:200] if news and news[0].strip() else "skipped"
         os.write(RESULTS, f"\n@@ {test.id()} {ending if news else 'ok'}\n".encode())
 
@@ -32,8 +33,8 @@ if __name__ == "__main__":
     from test import support
 
     # A module tries each family as it is imported, and some reach beyond the machine.
-    for name in ("AF_VSOCK", "IOCTL_VM_SOCKETS_GET_LOCAL_CID", "AF_CAN", "PF_CAN", "AF_RDS", "PF_RDS",
-                 "AF_TIPC", "AF_QIPCRTR", "AF_BLUETOOTH", "AF_ALG", "AF_PACKET"):
+    for name in ("AF_VSOCK", "IOCTL_VM_SOCKETS_GET_LOCAL_CID", "AF_CAN", "PF_CAN", "AF_RDS",
+                 "PF_RDS", "AF_TIPC", "AF_QIPCRTR", "AF_BLUETOOTH", "AF_ALG", "AF_PACKET"):
         vars(socket).pop(name, None)
     support.use_resources, support.verbose = [], 0
     found = tests_in(unittest.defaultTestLoader.loadTestsFromName(f"test.{sys.argv[1]}"))

@@ -34,7 +34,8 @@ def exchange(one, other):
 
 
 def give_name(file, name):
-    return checked(libc.linkat(AT_CWD, b"/proc/self/fd/%d" % file, AT_CWD, name.encode(), AT_FOLLOW))
+    link = b"/proc/self/fd/%d" % file
+    return checked(libc.linkat(AT_CWD, link, AT_CWD, name.encode(), AT_FOLLOW))
 
 
 def asynchronously(file, *requests, bell=None):
@@ -98,7 +99,8 @@ def probe_copies():
 
 def probe_flags_of_one_transfer():
     file, buffer = file_with(b"abc"), bytearray(9)
-    return [os.pwritev(file, [b"d", b"e"], 0, os.RWF_APPEND), os.pwritev(file, [b"A"], 0, os.RWF_DSYNC),
+    return [os.pwritev(file, [b"d", b"e"], 0, os.RWF_APPEND),
+            os.pwritev(file, [b"A"], 0, os.RWF_DSYNC),
             os.preadv(file, [buffer], 1, os.RWF_NOWAIT), buffer, os.lseek(file, 0, os.SEEK_CUR)]
 
 
@@ -121,7 +123,8 @@ def probe_the_limit_of_sizes():
     signals, file = [], file_with(b"")
     signal.signal(signal.SIGXFSZ, lambda number, _: signals.append(number))
     resource.setrlimit(resource.RLIMIT_FSIZE, (5, resource.RLIM_INFINITY))
-    return os.write(file, bytes(9)), outcome(os.write, file, b"x"), outcome(os.ftruncate, file, 9), signals
+    return [os.write(file, bytes(9)), outcome(os.write, file, b"x"),
+            outcome(os.ftruncate, file, 9), signals]
 
 
 def probe_bad_syncs():

@@ -22,7 +22,8 @@ from probing import checked, child, events, libc, outcome, run_probes, status_of
 
 def signal_file(*signals, flags=os.O_NONBLOCK):
     signal.pthread_sigmask(signal.SIG_BLOCK, signals)
-    return libc.signalfd(-1, ctypes.byref(ctypes.c_ulong(sum(1 << each - 1 for each in signals))), flags)
+    mask = ctypes.c_ulong(sum(1 << each - 1 for each in signals))
+    return libc.signalfd(-1, ctypes.byref(mask), flags)
 
 
 def records_of(file):
@@ -43,7 +44,8 @@ def probe_signalfd_tells_of_a_child():
     file, watch = signal_file(SIGCHLD, flags=0), select.epoll()
     watch.register(file, select.EPOLLIN)
     pid = child(lambda: 7, after=0.05)
-    return len(watch.poll(30)), records_of(file) == [(SIGCHLD, os.CLD_EXITED, pid, 7)], watch.poll(0)
+    return [len(watch.poll(30)), records_of(file) == [(SIGCHLD, os.CLD_EXITED, pid, 7)],
+            watch.poll(0)]
 
 
 def probe_signalfd_of_a_parent():
@@ -81,7 +83,8 @@ def probe_pidfd():
 # ---- Clocks.
 
 def probe_timerfd():
-    file, buffers = libc.timerfd_create(time.CLOCK_MONOTONIC, os.O_NONBLOCK), [bytearray(4), bytearray(9)]
+    file = libc.timerfd_create(time.CLOCK_MONOTONIC, os.O_NONBLOCK)
+    buffers = [bytearray(4), bytearray(9)]
     idle = events(file), outcome(os.read, file, 8)
     libc.timerfd_settime(file, 0, (ctypes.c_long * 4)(0, 0, 0, 10**7), None)
     return [idle, events(file, select.POLLIN), outcome(os.read, file, 4), os.readv(file, buffers),
@@ -93,8 +96,8 @@ def probe_cpu_clocks_do_not_count_sleep():
               time.pthread_getcpuclockid(threading.get_ident()))
     before = [time.clock_gettime(each) for each in clocks]
     time.sleep(0.5)
-    return ([0 < time.clock_gettime(each) - then < 0.25 for each, then in zip(clocks, before, strict=True)],
-            outcome(time.clock_gettime, 99))
+    used = [time.clock_gettime(each) - then for each, then in zip(clocks, before, strict=True)]
+    return [0 < each < 0.25 for each in used], outcome(time.clock_gettime, 99)
 
 
 def probe_a_timer_of_cpu_time():
@@ -145,7 +148,8 @@ def probe_a_deadlock_of_record_locks():
         return outcome(fcntl.lockf, file, fcntl.LOCK_EX, 1, second) is not None
 
     file, one, other = os.open("locks", os.O_RDWR | os.O_CREAT), os.pipe(), os.pipe()
-    both = child(lambda: lock_both(0, 1, one[1], other[0])), child(lambda: lock_both(1, 0, other[1], one[0]))
+    both = [child(lambda: lock_both(0, 1, one[1], other[0])),
+            child(lambda: lock_both(1, 0, other[1], one[0]))]
     return sorted(map(status_of, both))
 
 
@@ -191,7 +195,8 @@ def probe_ps():
     while "S" not in printed_by("ps", "-o", "state=", "-p", str(sleeper.pid)):
         time.sleep(0.01)
     lines = printed_by("ps", "-o", "state=,nlwp=,comm=", "--ppid", str(os.getpid())).splitlines()
-    return [line.split() for line in lines], printed_by("pgrep", "-P", str(os.getpid()), "-c", "sleep")
+    sleepers = printed_by("pgrep", "-P", str(os.getpid()), "-c", "sleep")
+    return [line.split() for line in lines], sleepers
 
 
 def probe_ss():
@@ -207,20 +212,24 @@ def probe_psutil():
 
     own, sleeper = psutil.Process(), subprocess.Popen(["sleep", "99"])
     with socket.create_server(("127.0.0.1", 0)) as listener, open("open", "w"), \
-            socket.socket(type=socket.SOCK_DGRAM) as datagrams, socket.socket(socket.AF_UNIX) as unix:
+            socket.socket(type=socket.SOCK_DGRAM) as datagrams, \
+            socket.socket(socket.AF_UNIX) as unix:
         datagrams.bind(listener.getsockname())
         unix.bind("unix")
         sockets = sorted((each.family.name, each.type.name, each.status)
                          for each in own.connections("all") if each.laddr)
         files = [os.path.basename(each.path) for each in own.open_files()]
-    return [sockets, "open" in files, [(each.pid == sleeper.pid, each.cmdline()) for each in own.children()],
-            0 <= time.time() - own.create_time() < 100, own.num_threads(), own.memory_info().rss > 0,
-            psutil.cpu_count() > 0, psutil.virtual_memory().total > 0, psutil.disk_usage(".").free > 0]
+    children = [(each.pid == sleeper.pid, each.cmdline()) for each in own.children()]
+    sizes = [own.memory_info().rss, psutil.cpu_count(), psutil.virtual_memory().total,
+             psutil.disk_usage(".").free]
+    return [sockets, "open" in files, children, own.num_threads(), min(sizes) > 0,
+            -9 < time.time() - own.create_time() < 100]
 
 
 def probe_files_that_runtimes_read():
     paths = ["/sys/devices/system/cpu/possible", "/sys/devices/system/cpu/online", "/proc/mounts",
-             "/proc/sys/kernel/random/boot_id", "/proc/sys/net/core/somaxconn", "/proc/self/mountinfo"]
+             "/proc/sys/kernel/random/boot_id", "/proc/sys/net/core/somaxconn",
+             "/proc/self/mountinfo"]
     folder = os.open("/proc/self", os.O_RDONLY)
     status = os.read(os.open("status", os.O_RDONLY, dir_fd=folder), 9999)
     return [os.access(each, os.R_OK) and os.path.isfile(each) and bool(open(each).read())

@@ -98,7 +98,8 @@ class MongoClient(sdb.KeyValueClient):
         return found[0]["value"] if found else None
 
     def write(self, key, value):
-        self.run(update="values", updates=[{"q": {"_id": key}, "u": {"value": value}, "upsert": True}])
+        self.run(update="values",
+                 updates=[{"q": {"_id": key}, "u": {"value": value}, "upsert": True}])
 
 
 class Mongo(sdb.Cluster):
@@ -112,7 +113,8 @@ class Mongo(sdb.Cluster):
                 "--port", node.port]
 
     def form(self):
-        members = [{"_id": each.id, "host": each.advertised("client")} for each in self.nodes.values()]
+        members = [{"_id": each.id, "host": each.advertised("client")}
+                   for each in self.nodes.values()]
         self.wait(lambda: self.client(self.nodes[1], 10).run(
             "admin", replSetInitiate={"_id": "set", "members": members}), "the set is initiated")
 

@@ -235,7 +235,8 @@ def probe_options():
     ours, theirs = connection((SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack("ll", 0, 100_000)),
                               (SOL_SOCKET, socket.SO_SNDBUF, 5000))
     return [outcome(os.read, theirs.fileno(), 1), theirs.getsockopt(SOL_SOCKET, socket.SO_SNDBUF),
-            [ours.getsockopt(IPPROTO_TCP, name) for name in (socket.TCP_KEEPCNT, socket.TCP_NODELAY)],
+            ours.getsockopt(IPPROTO_TCP, socket.TCP_MAXSEG) > 0,
+            ours.getsockopt(IPPROTO_TCP, socket.TCP_NODELAY),
             outcome(ours.setsockopt, IPPROTO_TCP, 200, 1),
             outcome(ours.setsockopt, IPPROTO_TCP, socket.TCP_KEEPCNT, 0),
             [each.getsockopt(IPPROTO_TCP, socket.TCP_INFO, 1) for each in (ours, listening())]]
@@ -247,8 +248,8 @@ def probe_a_small_buffer_fills_and_empties():
     watch.register(ours, select.EPOLLOUT)
     sent = clog(ours)
     unsent = fcntl.ioctl(ours, termios.TIOCOUTQ, bytes(4)) != bytes(4)
-    return [sent < 100_000, unsent, watch.poll(0), len(theirs.recv(sent, socket.MSG_WAITALL)) == sent,
-            len(watch.poll(9))]
+    return [sent < 100_000, unsent, watch.poll(0),
+            len(theirs.recv(sent, socket.MSG_WAITALL)) == sent, len(watch.poll(9))]
 
 
 def probe_waiting_for_more():
@@ -268,7 +269,7 @@ def probe_waiting_for_more():
 def probe_urgent_data():
     ours, theirs = connection()
     theirs.send(b"before!", socket.MSG_OOB)
-    seen = [events(ours, POLLPRI), ours.recv(1, socket.MSG_OOB), outcome(ours.recv, 1, socket.MSG_OOB)]
+    seen = [events(ours, POLLPRI), *(outcome(ours.recv, 1, socket.MSG_OOB) for _ in range(2))]
     theirs.send(b"after")
     return seen, ours.recv(99), ours.recv(99)
 
@@ -321,7 +322,8 @@ def probe_a_connected_datagram_socket():
 def probe_many_messages():
     def messages(*buffers):
         vectors = [(ctypes.c_size_t * 2)(ctypes.addressof(each), 2) for each in buffers]
-        fields = [field for each in vectors for field in (0, 0, ctypes.addressof(each), 1, 0, 0, 0, 0)]
+        fields = [field for each in vectors
+                  for field in (0, 0, ctypes.addressof(each), 1, 0, 0, 0, 0)]
         return (ctypes.c_size_t * len(fields))(*fields), vectors
 
     receiver, sender = datagram_socket(), datagram_socket()
