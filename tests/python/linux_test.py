@@ -260,6 +260,13 @@ def test_a_port_is_held_after_a_kill_but_not_after_a_loss_of_power(reuses, power
     assert printed(world) == [(0, "bound"), (1.5 if binds else 61.5, "bound")]
 
 
+@pytest.mark.parametrize("power", [0, 1])
+def test_a_dial_ends_although_its_answer_has_died_with_the_server(power):
+    deaf = 1, "one-way-loss", {"lasting": 8, "parameters": {"inbound": 0, "ppm": 1_000_000}}
+    world = simulate(SERVER + SLEEP, DIALS.format(""), faults=[deaf, crash(3, power)], seconds=20)
+    assert [at for at, _ in printed(world)] == [12.5]
+
+
 def test_dials_wait_while_the_backlog_is_full():
     server = ("import socket, time\nlistener = socket.create_server(('', 7000), backlog=1)\n"
               "time.sleep(2.5); kept = listener.accept()" + SLEEP)

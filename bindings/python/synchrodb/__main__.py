@@ -323,7 +323,7 @@ def _dispatch(words: list[str]) -> int:
     has_program = words[0] in ("app", "maelstrom", "doctor")
     end = words.index("--") if has_program and "--" in words else len(words)
     asked, rest = parser.parse_known_args(words[:end])
-    if asked.command == "maelstrom" and not any(word.startswith("-") for word in rest):
+    if asked.command in ("maelstrom", "doctor") and not any(word.startswith("-") for word in rest):
         words, rest = [*words[:end], "--", *rest, *words[end + 1:]], []  # as Maelstrom takes them
     if (rest and asked.command != "run") or asked.command in PROGRAMS:
         parser.error(f"unrecognized arguments: {' '.join(rest or words[:1])}")

@@ -86,7 +86,8 @@ void Socket::Wire::pass_on(std::size_t side) {
   const NodeId to = ends[1 - side].endpoint;
   // A socket that was closed before its machine lost its power has vanished too.
   if (end.held_since && end.power_losses != sockets.power_losses_[end.endpoint] && accepted_)
-    return discard(side);
+    discard(side);
+  if (end.outgoing.empty()) return;
   if (!is_open(side)) {
     if (has_program_) sockets.network_.count_blocked_segment(end.endpoint, to);
     // With both sockets closed, nobody would retransmit.

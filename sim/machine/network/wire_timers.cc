@@ -40,7 +40,8 @@ void Socket::Wire::back_off(std::size_t side) {
   Segment& held = end.outgoing.front();
   held.due = now + kRetransmission;
   if (!has_program_) return;
-  if (!end.retransmits) return discard(side);
+  if (!end.retransmits) discard(side);
+  if (end.outgoing.empty()) return;
   if (!end.held_since) end.held_since = now;
   const Duration waited = now - *end.held_since;
 
@@ -54,8 +55,8 @@ void Socket::Wire::back_off(std::size_t side) {
                             : end.socket == nullptr ? kPatienceOfOrphan
                                                     : kPatience;
   if (waited >= patience) {
-    discard(side);
-    return time_out(waiter);
+    time_out(waiter);
+    return discard(side);
   }
   const Duration interval = is_handshake
                                 ? std::clamp(waited - kSynHeadStart, kSynInterval, kLongestBackOff)
@@ -63,10 +64,15 @@ void Socket::Wire::back_off(std::size_t side) {
   held.due = now + (has_user_timeout ? std::min(interval, patience - waited) : interval);
 }
 
+// The answer to a dial stays while the dialler waits for it, since its retries would get a new one.
 void Socket::Wire::discard(std::size_t side) {
   End& end = ends[side];
-  end.outgoing.clear();
   end.outgoing_bytes = 0;
+  if (side == 1 && ends[0].socket != nullptr && ends[0].socket->state_ == State::kConnecting) {
+    end.outgoing.resize(std::min<std::size_t>(end.outgoing.size(), 1));
+    return;
+  }
+  end.outgoing.clear();
   end.held_since.reset();
   ++end.discards;
 }

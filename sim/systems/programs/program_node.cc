@@ -70,7 +70,8 @@ void ProgramNode::stop() {
 
 void ProgramNode::close_sockets() {
   if (supervisor_ == nullptr) return;
-  for (const Frame& frame : supervisor_->close_sockets(machine_.clock.local_now())) sockets_.perform(frame);
+  for (const Frame& frame : supervisor_->close_sockets(machine_.clock.local_now()))
+    sockets_.perform(frame);
 }
 
 void ProgramNode::record_files() {

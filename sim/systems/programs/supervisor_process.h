@@ -25,8 +25,8 @@ struct Launch {
     bool removed = false;                 // it is to be removed instead, with all that it holds
   };
 
-  // A file to which the supervisor appends (sim/systems/programs/supervisor/call_log.h). A limit of
-  // 0: there is none.
+  // A file to which the supervisor appends (sim/systems/programs/supervisor/threads/call_log.h). A
+  // limit of 0: there is none.
   struct Log {
     int descriptor = -1;  // of this process, and above kChannelDescriptor
     std::int64_t limit = 0;

@@ -1,7 +1,7 @@
 """What the simulator has refused to a run's programs, and which violations that may explain.
 
 The supervisor reports each refusal with its kind, as
-`sim/systems/programs/supervisor/refusals.h` defines them.
+`sim/systems/programs/supervisor/threads/refusals.h` defines them.
 """
 
 from __future__ import annotations

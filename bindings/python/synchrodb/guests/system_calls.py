@@ -2,7 +2,7 @@
 
 Every run keeps an outline, which says which thread has stopped at which call, and when. The trace
 has every call with its arguments and its result, and comes from running the plan again.
-sim/systems/programs/supervisor/call_log.h writes both.
+sim/systems/programs/supervisor/threads/call_log.h writes both.
 """
 
 from __future__ import annotations

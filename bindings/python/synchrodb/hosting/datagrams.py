@@ -2,31 +2,11 @@
 
 from __future__ import annotations
 
-import struct
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .addresses import FIRST_ADDRESS, LOCAL, machine_number, node_named
-from .processes import Process
-
-if TYPE_CHECKING:
-    from .directory import Directory
-
-_PEER = struct.Struct("!IH")
-
-
-def packed(address: int, port: int, data: bytes) -> bytes:
-    """A datagram with its sender, as a process's news has it.
-
-    >>> unpacked(packed(1, 2, b"three"))
-    (1, 2, b'three')
-    """
-    return _PEER.pack(address, port) + data
-
-
-def unpacked(news: bytes) -> tuple[int, int, bytes]:
-    """The reverse of `packed`."""
-    address, port = _PEER.unpack_from(news)
-    return address, port, news[_PEER.size:]
+from .directory import Directory
+from .processes import Process, packed_datagram
 
 
 class Datagrams:
@@ -52,7 +32,7 @@ class Datagrams:
             address = self._spellings.get((process, sender, its_port), usual)
             if process.life is not None:
                 process.news.append((port, "unreachable" if data is None else "datagram",
-                                     packed(address, its_port, data or b"")))
+                                     packed_datagram(address, its_port, data or b"")))
 
     def bind(self, process: Process, port: int) -> None:
         """A process has bound a port."""
@@ -71,7 +51,8 @@ class Datagrams:
         elif data is not None:
             is_known = name == LOCAL[0] or self._directory.called(name)
             lacking = b"" if is_known else f"{host}:{to_port}".encode()
-            process.news.append((port, "unreachable", packed(address, to_port, lacking)))
+            process.news.append((port, "unreachable",
+                                 packed_datagram(address, to_port, lacking)))
 
     def _join(self, process: Process) -> None:
         self._by_endpoint[self.host.endpoint_of(process.client)] = process

@@ -2,17 +2,34 @@
 
 from __future__ import annotations
 
+import struct
 from typing import Any, NamedTuple, Protocol
 
 from ..guests.programs import Guest
 
 #: The number of a connection, its state and the bytes that have arrived; or a signal's number and
-#: the state "signal"; or a port, "datagram" or "unreachable", and what `datagrams.packed` gives.
+#: the state "signal"; or a port, "datagram" or "unreachable", and what `packed_datagram` gives.
 News = tuple[int, str, bytes]
 #: What a process has done, when it next wants to run, and how it has ended.
 Step = tuple[list[Any], int | None, dict[str, Any] | None]
 #: By path within a disk: the contents, which are None for a folder, and the mode.
 Files = dict[str, tuple[bytes | None, int]]
+_PEER = struct.Struct("!IH")
+
+
+def packed_datagram(address: int, port: int, data: bytes) -> bytes:
+    """A datagram with its sender, as a process's news has it.
+
+    >>> unpacked_datagram(packed_datagram(1, 2, b"three"))
+    (1, 2, b'three')
+    """
+    return _PEER.pack(address, port) + data
+
+
+def unpacked_datagram(news: bytes) -> tuple[int, int, bytes]:
+    """The reverse of `packed_datagram`."""
+    address, port = _PEER.unpack_from(news)
+    return address, port, news[_PEER.size:]
 
 
 class Life(Protocol):

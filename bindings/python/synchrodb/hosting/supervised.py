@@ -20,9 +20,8 @@ from ..guests.python.native import watch
 from ..guests.run_folder import RunFolder
 from ..guests.supervised_machine import SupervisedMachine
 from ..traffic.event import EPOCH_NS
-from . import datagrams
 from .name_server import NAME_SERVER, NameServer
-from .processes import DataFolder, Files, News, Step
+from .processes import DataFolder, Files, News, Step, packed_datagram, unpacked_datagram
 
 _MAX_PRINTS, _MAX_LINE, _LAST_LINES = 10_000, 1 << 20, 40
 #: What a program prints so soon before its exit tells why it exits.
@@ -118,7 +117,7 @@ class SupervisedLife:
         if state == "signal":
             self._machine.inputs.append(("signal", 0, number, b""))
         elif state in ("datagram", "unreachable"):
-            address, port, data = datagrams.unpacked(data)
+            address, port, data = unpacked_datagram(data)
             self._machine.inputs.append((state, number, address << 16 | port, data))
         elif state == "accepted":
             self._connected.add(number)
@@ -159,7 +158,7 @@ class SupervisedLife:
                                   address, to_port, data))
         elif data is not None:
             self._take(port, "datagram",
-                       datagrams.packed(address, to_port, self._name_server.answer(data)))
+                       packed_datagram(address, to_port, self._name_server.answer(data)))
 
     def _on_connection(self, kind: str, connection: int, number: int, data: bytes) -> None:
         if kind == "dial":

@@ -8,7 +8,7 @@
 
 #include <initializer_list>
 
-#include "sim/systems/programs/supervisor/thread.h"
+#include "sim/systems/programs/supervisor/threads/thread.h"
 
 namespace synchrodb::supervisor {
 

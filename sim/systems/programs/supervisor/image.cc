@@ -9,8 +9,8 @@
 
 #include <csignal>
 
-#include "sim/systems/programs/supervisor/ptrace.h"
-#include "sim/systems/programs/supervisor/sandbox.h"
+#include "sim/systems/programs/supervisor/guest/embedded.h"
+#include "sim/systems/programs/supervisor/threads/ptrace.h"
 
 namespace synchrodb::supervisor {
 namespace {

@@ -1,7 +1,7 @@
 // Takes from a program what the processor and execve() would tell it of time and chance.
 #pragma once
 
-#include "sim/systems/programs/supervisor/tracer.h"
+#include "sim/systems/programs/supervisor/threads/tracer.h"
 
 namespace synchrodb::supervisor {
 

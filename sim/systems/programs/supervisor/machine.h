@@ -8,8 +8,8 @@
 #include "sim/systems/programs/supervisor/disk.h"
 #include "sim/systems/programs/supervisor/network/network.h"
 #include "sim/systems/programs/supervisor/processes.h"
-#include "sim/systems/programs/supervisor/refusals.h"
 #include "sim/systems/programs/supervisor/sandbox.h"
+#include "sim/systems/programs/supervisor/threads/refusals.h"
 #include "sim/systems/programs/supervisor/timers.h"
 
 namespace synchrodb::supervisor {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "sim/systems/programs/supervisor/refusals.h"
+#include "sim/systems/programs/supervisor/threads/refusals.h"
 
 namespace synchrodb::supervisor {
 

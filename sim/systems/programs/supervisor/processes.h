@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/systems/programs/supervisor/tracer.h"
+#include "sim/systems/programs/supervisor/threads/tracer.h"
 
 namespace synchrodb::supervisor {
 

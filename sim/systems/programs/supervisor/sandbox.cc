@@ -21,7 +21,7 @@
 
 #include "sim/systems/programs/supervisor/guest/embedded.h"
 #include "sim/systems/programs/supervisor/sys_files.h"
-#include "sim/systems/programs/supervisor/system.h"
+#include "sim/systems/programs/supervisor/threads/system.h"
 
 namespace synchrodb::supervisor {
 namespace {

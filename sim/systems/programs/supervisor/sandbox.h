@@ -14,10 +14,6 @@
 
 namespace synchrodb::supervisor {
 
-// The supervisor's files that programs map.
-inline constexpr const char* kVdsoPath = "/dev/.vdso";
-inline constexpr const char* kPreloadPath = "/dev/.random_device.so";
-
 struct SandboxOptions {
   std::uint32_t number = 0;  // of the machine
   std::uint64_t life = 0;

@@ -3,8 +3,9 @@
 #include <sys/syscall.h>
 
 #include "sim/systems/programs/supervisor/calls.h"
+#include "sim/systems/programs/supervisor/guest/embedded.h"
 #include "sim/systems/programs/supervisor/image.h"
-#include "sim/systems/programs/supervisor/ptrace.h"
+#include "sim/systems/programs/supervisor/threads/ptrace.h"
 
 namespace synchrodb::supervisor {
 namespace {

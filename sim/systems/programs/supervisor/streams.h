@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/systems/programs/supervisor/system.h"
+#include "sim/systems/programs/supervisor/threads/system.h"
 
 namespace synchrodb::supervisor {
 

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <initializer_list>
 
-#include "sim/systems/programs/supervisor/system.h"
+#include "sim/systems/programs/supervisor/threads/system.h"
 
 namespace synchrodb::supervisor {
 namespace {

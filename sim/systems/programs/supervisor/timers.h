@@ -4,7 +4,7 @@
 #include <map>
 
 #include "sim/systems/programs/supervisor/processes.h"
-#include "sim/systems/programs/supervisor/stand_ins.h"
+#include "sim/systems/programs/supervisor/threads/stand_ins.h"
 
 namespace synchrodb::supervisor {
 

@@ -6,6 +6,10 @@
 
 namespace synchrodb::supervisor {
 
+// Where programs find the two images.
+inline constexpr const char* kVdsoPath = "/dev/.vdso";
+inline constexpr const char* kPreloadPath = "/dev/.random_device.so";
+
 std::string_view vdso_image();
 std::string_view random_device_library();
 // "flock", or "system call 999".

@@ -138,7 +138,8 @@ Attempt aio_events_call(Machine& machine, Thread& thread) {
   if (thread.call->first && thread.argument(4) != 0)
     deadline = machine.clock.after(thread.get_duration(thread.argument(4)));
   if (context->events.size() < least && !machine.clock.passed(deadline)) {
-    thread.watch([context, least] { return context->events.size() >= least || context->is_destroyed; });
+    thread.watch(
+        [context, least] { return context->events.size() >= least || context->is_destroyed; });
     if (!thread.is_interrupted()) return thread.wait_until(deadline);
     if (context->events.empty()) return thread.answer(-EINTR);
   }

@@ -1,6 +1,6 @@
 // The options of sockets, and what ioctl() tells of them.
+#include <linux/if.h>
 #include <linux/sockios.h>
-#include <net/if.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>

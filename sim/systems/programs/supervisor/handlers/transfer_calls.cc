@@ -10,9 +10,9 @@
 #include <climits>
 
 #include "sim/systems/programs/supervisor/calls.h"
+#include "sim/systems/programs/supervisor/handlers/terminals.h"
 #include "sim/systems/programs/supervisor/handlers/transfers.h"
 #include "sim/systems/programs/supervisor/network/netlink.h"
-#include "sim/systems/programs/supervisor/terminals.h"
 
 namespace synchrodb::supervisor {
 namespace {

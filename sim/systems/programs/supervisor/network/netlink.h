@@ -1,7 +1,7 @@
 // The kernel's answers about the machine's interfaces and addresses, without their real times.
 #pragma once
 
-#include "sim/systems/programs/supervisor/thread.h"
+#include "sim/systems/programs/supervisor/threads/thread.h"
 
 namespace synchrodb::supervisor {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
-#include "sim/systems/programs/supervisor/network/endpoint.h"
 #include "sim/systems/programs/supervisor/network/socket_options.h"
-#include "sim/systems/programs/supervisor/stand_ins.h"
+#include "sim/systems/programs/supervisor/threads/endpoint.h"
+#include "sim/systems/programs/supervisor/threads/stand_ins.h"
 
 namespace synchrodb::supervisor {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "sim/systems/programs/supervisor/system.h"
+#include "sim/systems/programs/supervisor/threads/system.h"
 
 namespace synchrodb::supervisor {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "sim/systems/programs/supervisor/network/socket_table.h"
-#include "sim/systems/programs/supervisor/refusals.h"
+#include "sim/systems/programs/supervisor/threads/refusals.h"
 
 namespace synchrodb::supervisor {
 

@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/call_text.h"
+#include "sim/systems/programs/supervisor/threads/call_text.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include <format>
 #include <map>
 
-#include "sim/systems/programs/supervisor/network/endpoint.h"
+#include "sim/systems/programs/supervisor/threads/endpoint.h"
 
 namespace synchrodb::supervisor {
 namespace {

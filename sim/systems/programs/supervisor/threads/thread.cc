@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/thread.h"
+#include "sim/systems/programs/supervisor/threads/thread.h"
 
 #include <fcntl.h>
 #include <sys/syscall.h>
@@ -8,7 +8,7 @@
 #include <climits>
 #include <csignal>
 
-#include "sim/systems/programs/supervisor/tracer.h"
+#include "sim/systems/programs/supervisor/threads/tracer.h"
 
 namespace synchrodb::supervisor {
 namespace {

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/systems/programs/supervisor/thread.h"
+#include "sim/systems/programs/supervisor/threads/thread.h"
 
 namespace synchrodb::supervisor {
 

@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/spin_detector.h"
+#include "sim/systems/programs/supervisor/threads/spin_detector.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -10,8 +10,8 @@
 #include <sstream>
 
 #include "base/hash.h"
-#include "sim/systems/programs/supervisor/ptrace.h"
-#include "sim/systems/programs/supervisor/system.h"
+#include "sim/systems/programs/supervisor/threads/ptrace.h"
+#include "sim/systems/programs/supervisor/threads/system.h"
 
 namespace synchrodb::supervisor {
 namespace {
@@ -83,16 +83,16 @@ SpinDetector::Verdict SpinDetector::observe(const user_regs_struct& registers) {
 // Some state occurs only once in a round, so its last two steps are a round apart.
 void SpinDetector::find_period() {
   const std::size_t step = states_.size() - 1;
-  const std::size_t before = std::exchange(last_steps_.try_emplace(states_.back(), step).first->second, step);
+  const std::size_t before =
+      std::exchange(last_steps_.try_emplace(states_.back(), step).first->second, step);
   const auto period = static_cast<std::ptrdiff_t>(step - before);
   const auto end = states_.end();
   if (period == 0 || period * kEqualRounds > std::ssize(states_)) return;
   if (!std::equal(end - period * (kEqualRounds - 1), end, end - period * kEqualRounds)) return;
   std::map<std::uint64_t, std::size_t> counts;
   std::for_each(end - period, end, [&](std::uint64_t state) { ++counts[state]; });
-  const auto chosen = std::ranges::min_element(end - period, end, {}, [&](std::uint64_t state) {
-    return std::pair(counts[state], state);
-  });
+  const auto chosen = std::ranges::min_element(
+      end - period, end, {}, [&](std::uint64_t state) { return std::pair(counts[state], state); });
   period_ = static_cast<std::size_t>(period);
   first_step_ = static_cast<std::size_t>(chosen - states_.begin()) + period_;
 }

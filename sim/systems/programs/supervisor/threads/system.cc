@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/system.h"
+#include "sim/systems/programs/supervisor/threads/system.h"
 
 #include <fcntl.h>
 #include <poll.h>

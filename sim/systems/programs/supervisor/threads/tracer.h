@@ -8,8 +8,8 @@
 #include <map>
 #include <optional>
 
-#include "sim/systems/programs/supervisor/call_log.h"
-#include "sim/systems/programs/supervisor/thread.h"
+#include "sim/systems/programs/supervisor/threads/call_log.h"
+#include "sim/systems/programs/supervisor/threads/thread.h"
 
 namespace synchrodb::supervisor {
 

@@ -1,10 +1,9 @@
-#include "sim/systems/programs/supervisor/clock.h"
+#include "sim/systems/programs/supervisor/threads/clock.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
 
 #include "sim/systems/programs/supervisor/guest/embedded.h"
-#include "sim/systems/programs/supervisor/sandbox.h"
 
 namespace synchrodb::supervisor {
 

@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/terminals.h"
+#include "sim/systems/programs/supervisor/handlers/terminals.h"
 
 #include <fcntl.h>
 #include <linux/major.h>
@@ -6,9 +6,6 @@
 #include <sys/ioctl.h>
 #include <sys/sysmacros.h>
 #include <termios.h>
-
-#include <chrono>
-#include <thread>
 
 #include "sim/systems/programs/supervisor/handlers/transfers.h"
 
@@ -24,9 +21,11 @@ bool is_master(const Fd& file) {
 // Has the kernel take in what was typed, with its echo and its signals. Nothing can hurry it while
 // earlier input lies unread.
 void pass_on_input(const Fd& master) {
-  constexpr auto kPatience = std::chrono::milliseconds(2);
+  constexpr int kPatienceMs = 2;
   const Fd slave(::ioctl(master.get(), TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC));
-  if (slave && (slave.ready(POLLIN) & POLLIN) != 0) std::this_thread::sleep_for(kPatience);
+  if (!slave || (slave.ready(POLLIN) & POLLIN) == 0) return;
+  while (::poll(nullptr, 0, kPatienceMs) < 0) {
+  }
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "sim/systems/programs/supervisor/thread.h"
+#include "sim/systems/programs/supervisor/threads/thread.h"
 
 namespace synchrodb::supervisor {
 

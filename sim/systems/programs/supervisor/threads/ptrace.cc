@@ -1,11 +1,11 @@
-#include "sim/systems/programs/supervisor/ptrace.h"
+#include "sim/systems/programs/supervisor/threads/ptrace.h"
 
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <format>
 
-#include "sim/systems/programs/supervisor/system.h"
+#include "sim/systems/programs/supervisor/threads/system.h"
 
 namespace synchrodb::supervisor {
 

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/systems/programs/supervisor/clock.h"
-#include "sim/systems/programs/supervisor/system.h"
+#include "sim/systems/programs/supervisor/threads/clock.h"
+#include "sim/systems/programs/supervisor/threads/system.h"
 
 namespace synchrodb::supervisor {
 

@@ -2,7 +2,7 @@
 // show the kernel who is ready, so that epoll, dup and fork work on them without any emulation.
 #pragma once
 
-#include "sim/systems/programs/supervisor/thread.h"
+#include "sim/systems/programs/supervisor/threads/thread.h"
 
 namespace synchrodb::supervisor {
 

@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/network/endpoint.h"
+#include "sim/systems/programs/supervisor/threads/endpoint.h"
 
 #include <netinet/in.h>
 

@@ -1,12 +1,12 @@
-#include "sim/systems/programs/supervisor/call_log.h"
+#include "sim/systems/programs/supervisor/threads/call_log.h"
 
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <format>
 
-#include "sim/systems/programs/supervisor/call_text.h"
 #include "sim/systems/programs/supervisor/guest/embedded.h"
+#include "sim/systems/programs/supervisor/threads/call_text.h"
 
 namespace synchrodb::supervisor {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "base/hash.h"
 #include "sim/systems/programs/supervisor/guest/clock_page.h"
-#include "sim/systems/programs/supervisor/system.h"
+#include "sim/systems/programs/supervisor/threads/system.h"
 
 namespace synchrodb::supervisor {
 

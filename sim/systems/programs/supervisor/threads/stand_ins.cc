@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/stand_ins.h"
+#include "sim/systems/programs/supervisor/threads/stand_ins.h"
 
 #include <fcntl.h>
 #include <poll.h>

@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/tracer.h"
+#include "sim/systems/programs/supervisor/threads/tracer.h"
 
 #include <poll.h>
 #include <sys/time.h>
@@ -11,8 +11,8 @@
 #include <sstream>
 
 #include "sim/systems/programs/supervisor/guest/embedded.h"
-#include "sim/systems/programs/supervisor/ptrace.h"
-#include "sim/systems/programs/supervisor/spin_detector.h"
+#include "sim/systems/programs/supervisor/threads/ptrace.h"
+#include "sim/systems/programs/supervisor/threads/spin_detector.h"
 
 namespace synchrodb::supervisor {
 namespace {
@@ -71,7 +71,8 @@ int event_message(pid_t thread) {
 
 }  // namespace
 
-Tracer::Tracer(Nanoseconds cpu_limit, CallLog& log) : cpu_limit_(cpu_limit), log_(log), spin_steps_(kLeastSpinSteps) {
+Tracer::Tracer(Nanoseconds cpu_limit, CallLog& log)
+    : cpu_limit_(cpu_limit), log_(log), spin_steps_(kLeastSpinSteps) {
   struct sigaction interrupt_waiting {};
   interrupt_waiting.sa_handler = [](int) {};
   ::sigaction(SIGALRM, &interrupt_waiting, nullptr);
@@ -196,7 +197,8 @@ Stop Tracer::await_stop(Thread& thread) {
     const int status = wait_for(thread.id(), watch);
     if (!WIFSTOPPED(status)) return {Stop::Kind::kDeath, status};
     if (status >> 16 == PTRACE_EVENT_STOP) {
-      if (std::exchange(watch.interrupted, false) && spins(thread, watch.cpu_at_spin_check)) return {Stop::Kind::kSpin};
+      if (std::exchange(watch.interrupted, false) && spins(thread, watch.cpu_at_spin_check))
+        return {Stop::Kind::kSpin};
     } else if (WSTOPSIG(status) == kCallStop) {
       log_.on_return(thread, result_of_call(thread.id()));
     } else if (status >> 16 != PTRACE_EVENT_SECCOMP) {

@@ -5,7 +5,7 @@
 #include <sys/user.h>
 
 #include <cstdint>
-#include <unordered_map>
+#include <map>
 #include <vector>
 
 namespace synchrodb::supervisor {
@@ -27,8 +27,8 @@ class SpinDetector {
 
   pid_t thread_;
   std::size_t most_steps_;
-  std::vector<std::uint64_t> states_;  // a hash of the registers at each step
-  std::unordered_map<std::uint64_t, std::size_t> last_steps_;  // by state
+  std::vector<std::uint64_t> states_;                // a hash of the registers at each step
+  std::map<std::uint64_t, std::size_t> last_steps_;  // by state
   std::size_t period_ = 0;
   std::size_t first_step_ = 0;  // of the round whose memory is compared
   std::uint64_t memory_ = 0;

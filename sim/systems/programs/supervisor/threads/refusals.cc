@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/refusals.h"
+#include "sim/systems/programs/supervisor/threads/refusals.h"
 
 #include <format>
 #include <utility>
