@@ -55,7 +55,7 @@ def test_a_failure_in_another_language_has_its_kind_and_line(write, tmp_path, ca
     ("echo bad >&2; exit 3", "violation", "exit with status 3\nIn sh\n  bad"),
     ("echo 'Error: read ECONNRESET' >&2; exit 1", "violation", "Error: read ECONNRESET"),
     ("echo 'EROFS ENOSYS /proc/x a.sock cross-device link'; exit 3", "violation", "status 3"),
-    ("cat /proc/net/tcp", "unknown", "the simulator refused: /proc/net/tcp"),
+    ("cat /proc/net/arp", "unknown", "the simulator refused: /proc/net/arp"),
     ("touch /etc/mine", "unknown", "a change of the real file /etc/mine"),
     ("redis-cli -s /run/redis.sock ping", "unknown", "use TCP"),
     ("while :; do :; done", "unknown", "the simulator gave up on sh")])

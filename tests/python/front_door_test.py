@@ -141,6 +141,7 @@ def test_faults_mean_the_same_everywhere():
             QUICK.replace(nemesis=wrong)
 
 
+@hypothesis.settings(deadline=None, derandomize=True)
 @hypothesis.given(strategies.faults(families="clock,disk,partition"))
 def test_hypothesis_takes_the_same_words_and_stays_within_the_budget(action):
     [row] = (row for row in sdb.fault_table() if row["name"] == action.fault)

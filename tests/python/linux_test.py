@@ -16,8 +16,8 @@ import synchrodb as sdb
 from linux import servers
 from refusals_test import FORGET, OUTAGE, judge
 from synchrodb import _core
-from traced_test import (CLIENT, LOSE_ALL, SECOND, SERVER, crash, needs_supervisor, refusals_of,
-                         run, simulate)
+from traced_test import (CLIENT, LOSE_ALL, SECOND, SERVER, crash, needs_supervisor, python,
+                         refusals_of, run, simulate)
 
 PROGRAMS = Path(__file__).with_name("linux")
 sys.path.append(str(PROGRAMS))
@@ -81,6 +81,17 @@ def test_all_that_proc_tells_repeats():
     assert len(set(re.findall(r"(?m)^[0-9a-f-]{36}$", first.output + other.output))) == 4
 
 
+def test_what_a_terminal_prints_is_there_at_once():
+    ending = run(*python("""
+import fcntl, os, termios
+master, slave = os.openpty()
+for count in range(1000):
+    os.write(slave, b"x\\n")
+    assert fcntl.ioctl(master, termios.FIONREAD, b"....")[0] == 3 + count % 2 * 3
+    count % 2 and os.read(master, 9)"""))
+    assert ending[:2] == ("", 0)
+
+
 def test_names_resolve_through_the_usual_files():
     ending = run("sh", "-c", "getent ahostsv4 n2 | head -1; getent hosts ::1; getent hosts absent")
     assert ending.output.split() == "127.1.0.2 STREAM n2 ::1 localhost ip6-localhost".split()
@@ -127,6 +138,22 @@ def test_some_seed_loses_what_a_real_file_system_loses(name, tmp_path):
     if "lost" in real:
         assert not power.SCENARIOS[name][2]
         assert any(fate_of(name, seed) == ["lost"] for seed in range(8))
+
+
+def test_a_mapped_page_does_not_undo_a_write_that_is_under_way():
+    code = """
+import mmap, threading
+file = os.open("data", os.O_RDWR | os.O_CREAT | os.O_DSYNC)
+if first:
+    os.write(file, b"0")
+    memory, copy = mmap.mmap(file, 1), os.open("data", os.O_RDONLY)
+    for digit in b"123":
+        syncer = threading.Thread(target=os.fsync, args=[copy])
+        syncer.start(); os.pwrite(file, bytes([digit]), 0); syncer.join()
+else:
+    print(os.read(file, 1))"""
+    lose_all = (0, "lost-writes", {**LOSE_ALL[2], "lasting": 2})
+    assert {after_a_loss_of_power(code, seed, lose_all).lines()[0] for seed in range(8)} == {"b'3'"}
 
 
 def test_each_file_loses_its_own_writes():
@@ -265,6 +292,13 @@ def test_a_dial_ends_although_its_answer_has_died_with_the_server(power):
     deaf = 1, "one-way-loss", {"lasting": 8, "parameters": {"inbound": 0, "ppm": 1_000_000}}
     world = simulate(SERVER + SLEEP, DIALS.format(""), faults=[deaf, crash(3, power)], seconds=20)
     assert [at for at, _ in printed(world)] == [12.5]
+
+
+def test_a_server_sees_the_port_of_its_client():
+    client = ("import socket, time; time.sleep(0.1)\n"
+              "kept = socket.create_connection(('n1', 7000), source_address=('', 5555))" + SLEEP)
+    assert simulate(SERVER + "print(connection.getpeername())" + SLEEP, client).lines() == [
+        "('127.1.0.2', 5555)"]
 
 
 def test_dials_wait_while_the_backlog_is_full():

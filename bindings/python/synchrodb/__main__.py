@@ -32,11 +32,11 @@ _COMMANDS = {
     "demo": "see a bug found, shrunk and explained",
     "app": "test a program that uses Redis",
     "maelstrom": "test a node that was written for Maelstrom",
+    "doctor": "see whether programs can be simulated on this computer",
     "run": "run a test that is written in Python",
     "replay": "run a stored run again",
     "report": "write a run, a campaign or all stored results as HTML",
     "serve": "browse the stored results",
-    "doctor": "see whether programs can be simulated on this computer",
     **PROGRAMS}
 _RUN = """\
 Runs a file that defines `test`, a synchrodb.Test: once, or for many seeds, simulated or on real

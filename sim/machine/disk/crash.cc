@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <numeric>
+#include <ranges>
 #include <set>
 #include <tuple>
 
@@ -14,51 +15,44 @@ namespace synchrodb::sim {
 
 // ---- Syncs.
 
-void SimDisk::make_durable(const Inode& inode, std::uint64_t before, Sectors sectors) {
+void SimDisk::make_durable(const Scope& scope) {
   for (Wound& wound : wounds_) {
-    if (wound.inode.get() == &inode && wound.write < before) wound.durable = true;
+    if (scope.has_file(*wound.inode) && wound.write < scope.before_write) wound.durable = true;
   }
   const auto covered = [&](const Undo& undo) {
-    return undo.inode.get() == &inode && undo.write < before && undo.doom == Doom::kNone &&
-           sectors.has(undo);
+    return undo.doom == Doom::kNone && scope.has(undo);
   };
   if (std::all_of(undo_.begin(), undo_.end(), covered)) {
     undo_.clear();
     return;
   }
   // A doomed sector that was written again is durable with the whole of its content.
-  std::set<std::uint64_t> written;
+  std::set<SectorKey> written;
   for (const Undo& undo : undo_) {
-    if (covered(undo) && !undo.size_only) written.insert(undo.sector);
+    if (covered(undo) && !undo.size_only) written.emplace(undo.inode->number(), undo.sector);
   }
   std::erase_if(undo_, [&](const Undo& undo) {
-    return covered(undo) || (undo.doom != Doom::kNone && undo.inode.get() == &inode &&
-                             written.count(undo.sector) != 0);
+    return covered(undo) ||
+           (undo.doom != Doom::kNone && written.contains({undo.inode->number(), undo.sector}));
   });
 }
 
-void SimDisk::doom(const Inode& inode, std::uint64_t before, Sectors sectors, Doom how) {
+void SimDisk::doom(const Scope& scope, Doom how) {
   for (Undo& undo : undo_) {
-    if (undo.inode.get() == &inode && undo.write < before && undo.doom == Doom::kNone &&
-        sectors.has(undo)) {
-      undo.doom = how;
-    }
+    if (undo.doom == Doom::kNone && scope.has(undo)) undo.doom = how;
   }
 }
 
-void SimDisk::revert_now(const Inode& inode, std::uint64_t before, Sectors sectors) {
+void SimDisk::revert_now(const Scope& scope) {
   // Sectors written since the sync began keep their content, which is dirty still.
-  std::set<std::uint64_t> newer;
+  std::set<SectorKey> newer;
   for (const Undo& undo : undo_) {
-    if (undo.inode.get() == &inode && undo.write >= before) newer.insert(undo.sector);
+    if (undo.write >= scope.before_write) newer.emplace(undo.inode->number(), undo.sector);
   }
-  const auto covered = [&](const Undo& undo) {
-    return undo.inode.get() == &inode && undo.write < before && !undo.size_only &&
-           sectors.has(undo);
-  };
-  for (auto undo = undo_.rbegin(); undo != undo_.rend(); ++undo) {
-    if (covered(*undo) && newer.count(undo->sector) == 0)
-      undo->inode->set_sector(undo->sector, undo->old_bytes);
+  const auto covered = [&](const Undo& undo) { return !undo.size_only && scope.has(undo); };
+  for (const Undo& undo : std::views::reverse(undo_)) {
+    if (covered(undo) && !newer.contains({undo.inode->number(), undo.sector}))
+      undo.inode->set_sector(undo.sector, undo.old_bytes);
   }
   std::erase_if(undo_, covered);
 }
@@ -115,6 +109,7 @@ void SimDisk::detach() {
 void SimDisk::boot() {
   attached_ = true;
   write_failed_ = false;
+  most_bytes_used_.reset();
   ++incarnation_;
 }
 
@@ -312,8 +307,17 @@ bool SimDisk::alive(const Inode& inode) const {
 }
 
 void SimDisk::forget_lost_files() {
-  std::erase_if(undo_, [&](const Undo& undo) { return !alive(*undo.inode); });
-  std::erase_if(wounds_, [&](const Wound& wound) { return !alive(*wound.inode); });
+  if (undo_.empty() && wounds_.empty()) return;
+  std::vector<std::uint64_t> living;
+  for (const Names* names : {&names_, &durable_names_}) {
+    for (const auto& [name, inode] : *names) living.push_back(inode->number());
+  }
+  std::ranges::sort(living);
+  const auto is_lost = [&](const auto& each) {
+    return !std::ranges::binary_search(living, each.inode->number());
+  };
+  std::erase_if(undo_, is_lost);
+  std::erase_if(wounds_, is_lost);
 }
 
 }  // namespace synchrodb::sim

@@ -45,7 +45,7 @@ class SimFile final : public File {
   }
   Result<> sync() override {
     disk_.check_attached(incarnation_);
-    return disk_.sync(*inode_);
+    return disk_.sync({inode_.get(), disk_.next_write_});
   }
   Result<> truncate(std::uint64_t size) override {
     disk_.check_attached(incarnation_);
@@ -177,6 +177,7 @@ void SimDisk::preload(std::string_view name, std::string_view contents) {
   static constexpr std::array<char, BlockPool::kBlockBytes> kZeros{};
   Inode& inode = *names_.find(name)->second;
   inode.set_size(contents.size());
+  most_bytes_used_.reset();
   for (std::size_t at = 0; at < contents.size(); at += kZeros.size()) {
     const std::string_view block = contents.substr(at, kZeros.size());
     if (block != std::string_view(kZeros.data(), block.size())) inode.write(at, block);
@@ -266,7 +267,7 @@ Result<> SimDisk::write(const std::shared_ptr<Inode>& inode, std::uint64_t offse
     return Error{ErrorCode::kIo, "the disk failed to write"};
   }
   const std::uint64_t end = offset + bytes.size();
-  if (end > inode->size() && bytes_used() + (end - inode->size()) > options_.capacity) {
+  if (end > inode->size() && !has_room(end - inode->size())) {
     const std::string name = name_of_inode(*inode);
     if (!name.starts_with("saving-") && !name.starts_with("staging-")) write_failed_ = true;
     return no_space();
@@ -346,12 +347,12 @@ Result<> SimDisk::sync_range(std::string_view name, std::uint64_t offset, std::u
   if (found == names_.end()) return not_found(name);
   const std::shared_ptr<Inode> inode = found->second;
   const std::optional<std::uint64_t> grown = size_after_growing(*inode);
-  if (!grown) return sync(*inode);
+  if (!grown) return sync({inode.get(), next_write_});
   const std::uint64_t end_page = (offset + length + kPageBytes - 1) / kPageBytes;
   const std::uint64_t size = std::max(*grown, std::min(end_page * kPageBytes, inode->size()));
   const std::uint64_t before = next_write_;
-  Result<> synced =
-      sync(*inode, {offset / kPageBytes * kSectorsPerPage, end_page * kSectorsPerPage});
+  Result<> synced = sync(
+      {inode.get(), before, offset / kPageBytes * kSectorsPerPage, end_page * kSectorsPerPage});
   for (Undo& undo : undo_) {
     if (synced && undo.inode == inode && undo.write < before)
       undo.old_size = std::max(undo.old_size, size);
@@ -375,35 +376,34 @@ std::optional<std::uint64_t> SimDisk::size_after_growing(const Inode& inode) con
   return grown;
 }
 
-Result<> SimDisk::sync(const Inode& inode, Sectors sectors) {
-  // What is written while this waits is not covered.
-  const std::uint64_t before = next_write_;
+// What is written while this waits is not covered.
+Result<> SimDisk::sync(const Scope& scope) {
   if (on_sync_started) on_sync_started();
   delay(options_.sync, sync_latency_);
   if (before_sync) before_sync();
-  feed(kSync, inode.number());
+  feed(kSync, scope.inode != nullptr ? scope.inode->number() : 0);
   if (strikes(FaultKind::kSyncFailure, options_.sync_failure_ppm, fail_syncs_, sync_faults_)) {
     counters_.strike(FaultKind::kSyncFailure);
     // The dirty pages are clean now, and wrong: gone at once, or when memory is needed.
     if (sync_faults_.bernoulli(500'000)) {
-      revert_now(inode, before, sectors);
+      revert_now(scope);
     } else {
-      doom(inode, before, sectors, Doom::kFailedSync);
+      doom(scope, Doom::kFailedSync);
     }
     return Error{ErrorCode::kIo, "the file could not be synced"};
   }
   if (strikes(FaultKind::kLyingSync, options_.lying_sync_ppm, lie_syncs_, sync_faults_)) {
-    doom(inode, before, sectors, Doom::kLyingSync);
+    doom(scope, Doom::kLyingSync);
     return {};
   }
-  make_durable(inode, before, sectors);
+  make_durable(scope);
   return {};
 }
 
 Result<> SimDisk::resize(const std::shared_ptr<Inode>& inode, std::uint64_t size) {
   delay(options_.write, write_latency_);
   if (size == inode->size()) return {};
-  if (size > inode->size() && bytes_used() + (size - inode->size()) > options_.capacity) {
+  if (size > inode->size() && !has_room(size - inode->size())) {
     return no_space();
   }
   feed(kResize, hash_mix(inode->number(), size));
@@ -417,6 +417,14 @@ Result<> SimDisk::resize(const std::shared_ptr<Inode>& inode, std::uint64_t size
   });
   inode->set_size(size);
   return {};
+}
+
+bool SimDisk::has_room(std::uint64_t growth) {
+  if (!most_bytes_used_ || *most_bytes_used_ + growth > options_.capacity)
+    most_bytes_used_ = bytes_used();
+  if (*most_bytes_used_ + growth > options_.capacity) return false;
+  *most_bytes_used_ += growth;
+  return true;
 }
 
 std::uint64_t SimDisk::bytes_used() const {

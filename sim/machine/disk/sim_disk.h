@@ -108,6 +108,8 @@ class SimDisk final : public Disk {
   void note_name_change() { name_changes_.push_back({NameChange::Kind::kNote, "", "", nullptr}); }
   // As sync_directory(), for the changes up to this number.
   Result<> sync_names(std::uint64_t last);
+  // As File::sync(), for all files at once.
+  Result<> sync_files() { return sync({nullptr, next_write_}); }
   // As File::sync(), for the pages that have these bytes, and for a size that holds them.
   Result<> sync_range(std::string_view name, std::uint64_t offset, std::uint64_t length);
   // With this, CrashMode::kKeepPrefix keeps a prefix of each file's writes, as a page cache does.
@@ -212,15 +214,18 @@ class SimDisk final : public Disk {
     SectorBytes correct;
   };
 
-  // The sectors of a file that a sync covers.
-  struct Sectors {
+  // What a sync covers: the writes before it to some sectors of a file.
+  struct Scope {
+    bool has_file(const Inode& file) const { return inode == nullptr || inode == &file; }
     bool has(const Undo& undo) const {
-      return undo.size_only || (begin <= undo.sector && undo.sector < end);
+      return has_file(*undo.inode) && undo.write < before_write &&
+             (undo.size_only || (begin <= undo.sector && undo.sector < end));
     }
-    std::uint64_t begin;
-    std::uint64_t end;
+    const Inode* inode;  // null: all files
+    std::uint64_t before_write;
+    std::uint64_t begin = 0;
+    std::uint64_t end = UINT64_MAX;
   };
-  static constexpr Sectors kAllSectors{0, UINT64_MAX};
 
   using SectorKey = std::pair<std::uint64_t, std::uint64_t>;  // inode number, sector
 
@@ -240,14 +245,16 @@ class SimDisk final : public Disk {
   bool misdirect(const std::shared_ptr<Inode>& inode, std::uint64_t sector, std::size_t from,
                  std::string_view bytes, std::uint64_t write, std::uint64_t end);
   Result<std::string> read(const Inode& inode, std::uint64_t offset, std::size_t length);
-  Result<> sync(const Inode& inode, Sectors sectors = kAllSectors);
+  Result<> sync(const Scope& scope);
+  // Whether the files may grow by so much. If so, the caller has them do that.
+  bool has_room(std::uint64_t growth);
   Result<> resize(const std::shared_ptr<Inode>& inode, std::uint64_t size);
 
   // The size that the file's unsynced resizes have left, or 0; nothing: one has shortened it.
   std::optional<std::uint64_t> size_after_growing(const Inode& inode) const;
-  void make_durable(const Inode& inode, std::uint64_t before_write, Sectors sectors);
-  void doom(const Inode& inode, std::uint64_t before_write, Sectors sectors, Doom how);
-  void revert_now(const Inode& inode, std::uint64_t before_write, Sectors sectors);
+  void make_durable(const Scope& scope);
+  void doom(const Scope& scope, Doom how);
+  void revert_now(const Scope& scope);
   // Which of undo_ survive a crash.
   std::vector<bool> survivors(CrashMode mode, std::uint32_t tear);
   std::vector<bool> surviving_prefix(std::uint32_t tear);
@@ -293,6 +300,7 @@ class SimDisk final : public Disk {
   std::vector<Wound> wounds_;
   CrashReport last_crash_;
   std::uint64_t durable_name_changes_ = 0;
+  std::optional<std::uint64_t> most_bytes_used_;  // saves adding up all sizes at each write
   std::uint64_t next_write_ = 1;
   std::uint64_t next_inode_ = 1;
   std::uint64_t incarnation_ = 1;

@@ -31,6 +31,14 @@ std::uint16_t Socket::port() const {
   return wire_->port;
 }
 
+std::uint16_t Socket::port_of_dialler() const {
+  return wire_->port_of_dialler;
+}
+
+void Socket::tell_port(std::uint16_t port) {
+  wire_->port_of_dialler = port;
+}
+
 std::uint64_t Socket::number() const {
   return wire_->number;
 }

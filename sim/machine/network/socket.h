@@ -58,6 +58,9 @@ class Socket {
   bool over() const { return state_ >= State::kEnded; }
   NodeId peer() const;
   std::uint16_t port() const;
+  // That of the end that has dialled, if it has told it with tell_port(); else 0.
+  std::uint16_t port_of_dialler() const;
+  void tell_port(std::uint16_t port);
   // Counts the connections of the endpoint that has dialled, from 1.
   std::uint64_t number() const;
 

@@ -55,6 +55,7 @@ class Socket::Wire : public std::enable_shared_from_this<Wire> {
 
   Sockets& sockets;
   std::uint16_t port;
+  std::uint16_t port_of_dialler = 0;
   bool is_client;
   std::uint64_t number;
   std::array<End, 2> ends;

@@ -57,8 +57,8 @@ struct Frame {
     // ---- TCP. `id` is the connection: odd if the supervisor made it, even if the simulator did.
     kListen,     // number: the port; id: how many connections may wait for kAccepted
     kUnlisten,   // number: the port
-    kDial,       // number: the port; data: the address
-    kIncoming,   // number: the port; data: the peer's address
+    kDial,       // number: the port; data: the address; length: the own port
+    kIncoming,   // number: the port; data: the peer's address; length: its port, or 0
     kAccepted,   // number: the port
     kConnected,  //
     kRefused,    //

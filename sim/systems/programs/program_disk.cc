@@ -185,7 +185,6 @@ void ProgramDisk::change_tree(const Frame& frame) {
   journal_.push_back({frame, disk_.name_changes(), kernel_.now()});
   for (const FileId id : effects.touched) reach_[id].of_fsync = disk_.name_changes();
   if (effects.created != 0) reach_[frame.id].of_fdatasync = disk_.name_changes();
-  reach_.erase(effects.deleted);
   changed_at_.erase(effects.deleted);
   next_id_ = std::max(next_id_, effects.created + 1);
 
@@ -198,7 +197,7 @@ void ProgramDisk::change_tree(const Frame& frame) {
 void ProgramDisk::settle_journal() {
   for (; !journal_.empty() && journal_.front().number <= disk_.durable_name_changes();
        journal_.pop_front()) {
-    durable_.apply(journal_.front().frame);
+    reach_.erase(durable_.apply(journal_.front().frame).deleted);
   }
 }
 
@@ -222,8 +221,9 @@ Frame ProgramDisk::perform(const Frame& frame) {
     synced = frame.id == 0 ? sync_all() : sync(frame.id, false);
   } else if (frame.kind == FrameKind::kDataSync) {
     synced = sync(frame.id, true, offset, static_cast<std::uint64_t>(frame.length));
-  } else if (const auto open = open_.find(frame.id); open != open_.end()) {
-    done = change_contents(frame, *auto(open->second));  // it may lose its name meanwhile
+  } else {
+    if (const auto open = open_.find(frame.id); open != open_.end())
+      done = change_contents(frame, *auto(open->second));  // it may lose its name meanwhile
     const bool is_of_data = frame.kind == FrameKind::kDataSyncedWrite;
     if (done && (is_of_data || frame.kind == FrameKind::kSyncedWrite))
       synced = sync(frame.id, is_of_data, offset, done.value());
@@ -283,7 +283,9 @@ Result<> ProgramDisk::zero(const Frame& frame, File& file) {
 }
 
 Result<> ProgramDisk::sync(FileId id, bool is_of_data, std::uint64_t offset, std::uint64_t length) {
-  if (tree_.metadata(id) == nullptr) return {};
+  // What is written to a file without a name is not kept, so the loss of that name must be.
+  if (tree_.metadata(id) == nullptr)
+    return reach_.contains(id) ? disk_.sync_names(reach_.at(id).of_fsync) : Result<>{};
   const bool is_folder = !open_.contains(id);
   const Reach reach = reach_[id];
   const std::uint64_t last = is_of_data && !is_folder ? reach.of_fdatasync : reach.of_fsync;
@@ -304,9 +306,7 @@ Result<> ProgramDisk::sync(FileId id, bool is_of_data, std::uint64_t offset, std
 
 Result<> ProgramDisk::sync_all() {
   const std::uint64_t last = disk_.name_changes();
-  for (const auto& [id, file] : auto(open_)) {
-    if (Result<> synced = file->sync(); !synced) return synced;
-  }
+  if (Result<> synced = disk_.sync_files(); !synced) return synced;
   return disk_.sync_names(last);
 }
 

@@ -73,8 +73,9 @@ void ProgramSockets::perform(const Frame& frame) {
 void ProgramSockets::listen(std::uint16_t port, std::uint64_t backlog) {
   const auto accept = [this, port](std::shared_ptr<Socket> socket) {
     last_accepted_ += 2;
-    announcements_.push_back(
-        {Frame::Kind::kIncoming, last_accepted_, port, format_address(address_of(socket->peer()))});
+    announcements_.push_back({Frame::Kind::kIncoming, last_accepted_, port,
+                              format_address(address_of(socket->peer())), 0,
+                              socket->port_of_dialler()});
     add(last_accepted_, std::move(socket)).reported = Socket::State::kOpen;
     wake_();
   };
@@ -107,7 +108,8 @@ void ProgramSockets::dial(const Frame& frame) {
   if (peer == self_ || !sockets_.has_endpoint(peer)) {
     return announcements_.push_back({Frame::Kind::kRefused, frame.id});
   }
-  add(frame.id, sockets_.connect(self_, peer, static_cast<std::uint16_t>(frame.number), false));
+  add(frame.id, sockets_.connect(self_, peer, static_cast<std::uint16_t>(frame.number), false))
+      .socket->tell_port(static_cast<std::uint16_t>(frame.length));
 }
 
 ProgramSockets::Connection& ProgramSockets::add(std::uint64_t id, std::shared_ptr<Socket> socket) {

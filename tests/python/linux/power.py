@@ -266,6 +266,22 @@ def o_tmpfile():
     unnamed_file(int)
 
 
+@scenario(is_new("made"), lasts=True)
+def o_tmpfile_mapped_before_its_link():
+    os.ftruncate(file := os.open(".", os.O_TMPFILE | os.O_RDWR, 0o644), 3)
+    memory = mmap.mmap(file, 3)
+    give_name(file, "made")
+    memory[:] = NEW
+    os.fsync(file)
+
+
+@scenario(is_new(), lasts=True)
+def fsync_of_a_replaced_file():
+    old = written()
+    replaced()
+    os.fsync(old)
+
+
 @scenario(lambda: os.stat("data").st_mode & 0o777 == 0o600, lasts=False)
 def chmod():
     os.chmod("data", 0o600)

@@ -13,7 +13,7 @@ import time
 from select import POLLERR, POLLHUP, POLLIN, POLLOUT, POLLPRI, POLLRDHUP
 from socket import AF_INET, AF_INET6, IPPROTO_TCP, SOCK_DGRAM, SOL_SOCKET
 
-from probing import checked, child, events, libc, outcome, run_probes
+from probing import checked, child, events, libc, outcome, run_probes, status_of
 
 HERE = "127.0.0.1"
 
@@ -221,6 +221,51 @@ def probe_an_edge_for_each_connection():
         seen.append(watch.poll(9)[0][1])
     listener.accept()
     return seen, watch.poll(0.1), events(listener)
+
+
+def probe_an_edge_for_a_quick_connection():
+    listener, dialler, watch = listening(), socket.socket(), select.epoll()
+    dialler.setblocking(False)
+    watch.register(dialler, select.EPOLLOUT | select.EPOLLET)
+    watch.poll(0)
+    return outcome(dialler.connect, listener.getsockname()), watch.poll(9)[0][1]
+
+
+def probe_an_edge_for_each_of_many_arrivals():
+    (ours, theirs), watch = connection((IPPROTO_TCP, socket.TCP_NODELAY, 1)), select.epoll()
+    watch.register(ours, select.EPOLLIN | select.EPOLLET)
+    for _ in range(400):
+        theirs.send(b"x")
+        assert watch.poll(9)
+        unread = fcntl.ioctl(ours, termios.FIONREAD, bytes(4))
+    return unread
+
+
+def probe_listening_again():
+    listener = listening(address=unused_address())
+    listener.shutdown(socket.SHUT_RDWR)
+    refused = outcome(socket.create_connection, listener.getsockname())
+    listener.listen()
+    with socket.create_connection(listener.getsockname()) as dialler:
+        return refused, listener.accept()[1] == dialler.getsockname()
+
+
+def probe_an_ended_socket_outlasts_many_others():
+    ours, theirs = connection()
+    theirs.send(b"kept")
+    reset(theirs)
+    for _ in range(1100):
+        ends = connection()
+        for end in ends:
+            outcome(end.shutdown, socket.SHUT_WR)
+    return ours.recv(9), outcome(ours.recv, 9)
+
+
+def probe_sendfile_sends_all():
+    (ours, theirs), size = connection(), 3 << 20
+    os.truncate(file := os.open("file", os.O_RDWR | os.O_CREAT), size)
+    reader = child(lambda: len(theirs.recv(size, socket.MSG_WAITALL)) == size)
+    return os.sendfile(ours.fileno(), file, 0, size), status_of(reader)
 
 
 def probe_fast_open():

@@ -154,7 +154,8 @@ class PythonProcess(Process):
         self._uncaught: list[Chain] = []
         self._unseen: list[Chain] = []
         entry = functools.partial(stdio.run, packed(app.entries[0]), is_buffered, tuple(tolerated))
-        self._child = Child(zygote, app, entry, url="", seed=seed, number=number,
+        # Maelstrom runs all nodes on one computer, so their monotonic clocks have one origin.
+        self._child = Child(zygote, app, entry, url="", seed=seed, number=number, origin=0,
                             hostname=f"node{number}", run_folder=folder._asdict())
         self._started = False
 

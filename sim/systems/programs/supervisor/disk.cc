@@ -208,15 +208,13 @@ void Disk::on_created(const std::string& entry, const std::string& path) {
     report_unnamed(id, path, unnamed.mapped());
 }
 
-void Disk::report_unnamed(FileId id, const std::string& path, const std::string& synced) {
+void Disk::report_unnamed(FileId id, const std::string& path, UnnamedFile unnamed) {
   const std::string contents = read_file(path);
-  outbox_.push_back({Frame::Kind::kPreloaded, id, 0, synced});
-  const auto same = std::ranges::mismatch(contents, synced).in1 - contents.begin();
-  if (contents.size() < synced.size())
-    outbox_.push_back({Frame::Kind::kTruncated, id, std::ssize(contents)});
-  if (same < std::ssize(contents))
-    outbox_.push_back(
-        {Frame::Kind::kStored, id, same, contents.substr(static_cast<std::size_t>(same))});
+  const std::size_t synced = std::min(unnamed.synced_bytes, contents.size());
+  outbox_.push_back({Frame::Kind::kPreloaded, id, 0, contents.substr(0, synced)});
+  outbox_.push_back(
+      {Frame::Kind::kStored, id, static_cast<off_t>(synced), contents.substr(synced)});
+  if (unnamed.is_mapped) on_mapped(Fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC)), 0, 0, true);
   const struct stat file = status_of_link(path);
   for (const auto& [name, value] : auto(attributes(file))) set_attribute(file, name, value);
 }
@@ -225,10 +223,10 @@ void Disk::on_unnamed(const struct stat& file) {
   if (simulated() && file.st_dev == device_) unnamed_[file.st_ino];
 }
 
-void Disk::on_unnamed_synced(const Fd& file) {
-  const struct stat status = file.status();
-  if (status.st_dev == device_ && unnamed_.contains(status.st_ino))
-    unnamed_[status.st_ino] = read_file("/proc/self/fd/" + std::to_string(file.get()));
+void Disk::on_unnamed_synced(dev_t device, ino_t inode, off_t size) {
+  const auto found = device == device_ ? unnamed_.find(inode) : unnamed_.end();
+  if (found == unnamed_.end()) return;
+  found->second.synced_bytes = std::max(found->second.synced_bytes, static_cast<std::size_t>(size));
 }
 
 void Disk::on_renamed(const std::string& from, const std::string& to, bool exchanges) {
@@ -251,7 +249,13 @@ void Disk::on_mode_changed(const std::string& path) {
 
 // The file is opened anew, since a copy of the descriptor would keep the program's locks.
 void Disk::on_mapped(const Fd& file, Address address, std::size_t size, bool writable) {
-  MappedFile& mapped = mapped_[id_of(file.status())];
+  const struct stat status = file.status();
+  if (id_of(status) == 0) {
+    if (status.st_dev == device_ && unnamed_.contains(status.st_ino))
+      unnamed_.at(status.st_ino).is_mapped = true;
+    return;
+  }
+  MappedFile& mapped = mapped_[id_of(status)];
   mapped.writable = mapped.writable || writable;
   if (!mapped.writable)
     mapped.read_only_ranges[address] = std::max(mapped.read_only_ranges[address], address + size);
@@ -334,15 +338,34 @@ void Disk::report_files() {
   }
 }
 
+// The simulator may have that change already, and the page must not undo it.
+void Disk::anticipate_change(FileId id, off_t offset, std::string& page) const {
+  const auto waiting = changes_.find(id);
+  if (waiting == changes_.end()) return;
+  const Frame& change = waiting->second.front().frame;
+  const auto within = [&](off_t at) {
+    return static_cast<std::size_t>(std::clamp<off_t>(at - offset, 0, std::ssize(page)));
+  };
+  const std::size_t begin = within(change.number);
+  if (change.kind == Frame::Kind::kResize) return page.resize(begin);
+  const std::size_t count = within(change.number + change.length + std::ssize(change.data)) - begin;
+  if (count == 0) return;
+  const auto skipped = static_cast<std::size_t>(std::max<off_t>(offset - change.number, 0));
+  change.kind == Frame::Kind::kZero ? page.replace(begin, count, count, '\0')
+                                    : page.replace(begin, count, change.data, skipped, count);
+}
+
 void Disk::report_changed_pages(FileId id, MappedFile& mapped, off_t begin, off_t end) {
   const int file = mapped.file.get();
-  std::array<char, kPageBytes> buffer;
+  std::string page;
   for (off_t at = begin; (at = ::lseek(file, at, SEEK_DATA)) >= 0 && at < end; at += kPageBytes) {
-    const long got = ::pread(file, buffer.data(), buffer.size(), at);
-    const std::string_view page(buffer.data(), static_cast<std::size_t>(must(got, "pread")));
-    const std::size_t hash = std::hash<std::string_view>{}(page);
+    page.resize(kPageBytes);
+    page.resize(
+        static_cast<std::size_t>(must(::pread(file, page.data(), page.size(), at), "pread")));
+    anticipate_change(id, at, page);
+    const std::size_t hash = std::hash<std::string>{}(page);
     if (std::exchange(mapped.page_hashes[at], hash) == hash) continue;
-    outbox_.push_back({Frame::Kind::kStored, id, at, std::string(page)});
+    outbox_.push_back({Frame::Kind::kStored, id, at, page});
   }
 }
 

@@ -64,10 +64,11 @@ class Disk {
   void on_renamed(const std::string& from, const std::string& to, bool exchanges);
   void on_removed(const std::string& entry);
   void on_mode_changed(const std::string& path);
-  // A file of O_TMPFILE has no id until it gets a name. What it has synced by then counts.
+  // A file of O_TMPFILE has no id until it gets a name. It then keeps as many bytes as it had at
+  // its last sync.
   void on_unnamed(const struct stat& file);
-  void on_unnamed_synced(const Fd& file);
-  // A program has mapped a file of the simulated disk, which it has opened for writing.
+  void on_unnamed_synced(dev_t device, ino_t inode, off_t size);
+  // A program has mapped a file that it has opened for writing.
   void on_mapped(const Fd& file, Address address, std::size_t size, bool writable);
   void on_made_writable(Address address, std::size_t size);
   // 0: no such file has been mapped.
@@ -99,6 +100,10 @@ class Disk {
     bool moves_position = false;
     bool only_grows = false;
   };
+  struct UnnamedFile {
+    std::size_t synced_bytes = 0;
+    bool is_mapped = false;
+  };
   struct MappedFile {
     Fd file;
     bool writable = false;
@@ -111,10 +116,12 @@ class Disk {
   void begin(FileId id);
   void apply(Change& change, long result);
   void touch_folder_of(const std::string& entry);
-  void report_unnamed(FileId id, const std::string& path, const std::string& synced);
+  void report_unnamed(FileId id, const std::string& path, UnnamedFile unnamed);
   void report_files();
   // `file` 0: of all files. `length` 0: all of each.
   void report_mapped_writes(FileId file, off_t offset = 0, off_t length = 0);
+  // Makes a page what it will be after the file's change that is under way.
+  void anticipate_change(FileId id, off_t offset, std::string& page) const;
   void report_changed_pages(FileId id, MappedFile& mapped, off_t begin, off_t end);
 
   dev_t device_;
@@ -125,7 +132,7 @@ class Disk {
   std::map<FileId, ino_t> folders_;
   std::map<Inode, Times> times_;
   std::map<Inode, Attributes> attributes_;
-  std::map<ino_t, std::string> unnamed_;  // what each has synced
+  std::map<ino_t, UnnamedFile> unnamed_;
   std::map<FileId, MappedFile> mapped_;
   std::map<FileId, std::deque<Change>> changes_;  // the first of each is under way
   std::map<std::uint64_t, std::function<void(const Frame&)>> asked_;  // by token

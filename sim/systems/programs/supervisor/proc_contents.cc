@@ -120,24 +120,20 @@ std::vector<std::string> words_of(const std::string& text) {
   return {std::istream_iterator<std::string>(stream), {}};
 }
 
-// Those that have a name, but for the supervisor's. The kernel lists them in the order of a hash.
+// Those that have a name, but for the supervisor's.
 std::string unix_sockets(Machine& machine) {
-  constexpr std::size_t kInode = 6;
-  constexpr std::size_t kPath = 7;
-  std::istringstream real(read_file("/proc/self/net/unix"));
-  std::string text;
-  std::getline(real, text);
-  std::map<std::pair<std::string, ino_t>, std::vector<std::string>> named;
-  for (std::string line; std::getline(real, line);) {
-    const std::vector<std::string> words = words_of(line);
-    if (words.size() > kPath && words[kPath].substr(1) != kSupervisorSocket.substr(1))
-      named[{words[kPath], std::stoull(words[kInode])}] = words;
+  std::vector<UnixSocketLine> named = list_unix_sockets();
+  std::erase_if(named, [](const UnixSocketLine& each) {
+    return each.path.empty() || each.path.substr(1) == kSupervisorSocket.substr(1);
+  });
+  std::ranges::sort(named, {},
+                    [](const UnixSocketLine& each) { return std::tie(each.path, each.inode); });
+  std::string text = "Num       RefCount Protocol Flags    Type St Inode Path\n";
+  for (const auto& [flags, type, state, inode, path] : named) {
+    text += std::format("0000000000000000: 00000002 00000000 {} {} {} {} {}\n", flags, type, state,
+                        number_of_socket(machine, inode), path);
   }
-  for (const auto& [key, words] : named) {
-    text += std::format("\n0000000000000000: 00000002 00000000 {} {} {} {} {}", words[3], words[4],
-                        words[5], number_of_socket(machine, key.second), key.first);
-  }
-  return text + "\n";
+  return text;
 }
 
 // ---- Processes. Each has 32 MiB.

@@ -17,8 +17,9 @@ constexpr std::string_view kProc = "/proc/";
 // Within the folder of a process, these and all below them are the kernel's.
 constexpr std::array<std::string_view, 10> kRealNames{
     "maps", "exe", "cmdline", "environ", "comm", "fd", "cwd", "root", "limits", "children"};
-// The beginnings of paths that the C library or Abseil reads at any time, and does without.
-constexpr std::array kPathsOfLibc{"/sys/devices/system/cpu/cpu0/tsc_freq_khz", "/dev/tty"};
+// The beginnings of paths that the C library, Abseil or libuv reads at any time, and does without.
+constexpr std::array kPathsOfLibc{"/sys/devices/system/cpu/cpu0/tsc_freq_khz", "/dev/tty",
+                                  "/proc/version_signature"};
 // Those that runtimes, allocators and common libraries read as they start.
 constexpr std::array kPathsOfRuntimes{
     "/proc/cgroups", "/proc/self/auxv",          "/proc/sys/crypto/",

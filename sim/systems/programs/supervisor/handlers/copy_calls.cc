@@ -154,6 +154,27 @@ Attempt wait_for_end(Machine& machine, Thread& thread, const Copy& copy, CopyEnd
                     : wait_for_file(machine, thread, std::move(end.file), events);
 }
 
+// From a file to a socket, Linux goes on until all is sent or the call must not wait.
+Attempt send_file(Machine& machine, Thread& thread, Copy& copy) {
+  std::size_t& sent = thread.call->transferred;
+  long written = 0;
+  try {
+    while (sent < copy.most) {
+      const std::string piece =
+          peek(copy.source, std::min(copy.most - sent, kStreamPieceBytes)).value_or("");
+      written = piece.empty() ? 0 : write_piece(machine, thread, copy.target, piece);
+      if (finish_copy(machine, thread, copy, written) <= 0) break;
+      sent += static_cast<std::size_t>(written);
+      if (copy.source.offset) *copy.source.offset += written;
+    }
+  } catch (const CallError& failure) {
+    written = -failure.error;
+  }
+  if (written == -EAGAIN && copy.target.file.blocking())
+    return wait_for_end(machine, thread, copy, copy.target, POLLOUT);
+  return thread.answer(sent > 0 ? static_cast<long>(sent) : written);
+}
+
 }  // namespace
 
 Attempt copy_call(Machine& machine, Thread& thread) {
@@ -162,9 +183,10 @@ Attempt copy_call(Machine& machine, Thread& thread) {
   check_copy(thread, *copy);
   CopyEnd& target = copy->target;
   if (copy->most == 0) return thread.answer(0);
-  std::optional<std::string> piece =
-      peek(copy->source,
-           std::min(copy->most, target.is_regular() ? kFilePieceBytes : kStreamPieceBytes));
+  if (copy->source.is_regular() && S_ISSOCK(target.status.st_mode))
+    return send_file(machine, thread, *copy);
+  const std::size_t most = target.is_regular() ? kFilePieceBytes : kStreamPieceBytes;
+  std::optional<std::string> piece = peek(copy->source, std::min(copy->most, most));
   if (!piece) return wait_for_end(machine, thread, *copy, copy->source, POLLIN);
   if (piece->empty()) return thread.answer(0);
   if (!target.is_regular()) {

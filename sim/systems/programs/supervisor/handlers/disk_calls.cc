@@ -42,14 +42,14 @@ bool is_left_to_kernel(const Machine& machine, const Fd& file) {
 }
 
 struct MappedRange {
-  Disk::FileId file;
+  dev_t device;
+  ino_t inode;
   off_t offset;
   off_t length;
 };
 
-// The parts of the disk's files that lie in this memory, shared.
-std::vector<MappedRange> mapped_ranges(const Machine& machine, const Thread& thread, Address begin,
-                                       Address end) {
+// The parts of files that lie in this memory, shared.
+std::vector<MappedRange> mapped_ranges(const Thread& thread, Address begin, Address end) {
   std::vector<MappedRange> ranges;
   std::istringstream maps(read_file(std::format("/proc/{}/maps", thread.id())));
   for (std::string line; std::getline(maps, line);) {
@@ -64,10 +64,9 @@ std::vector<MappedRange> mapped_ranges(const Machine& machine, const Thread& thr
     char separator = 0;
     std::istringstream(line) >> std::hex >> from >> separator >> to >> permissions >> offset >>
         high >> separator >> low >> std::dec >> inode;
-    const Disk::FileId file = machine.disk.id_of_mapped(makedev(high, low), inode);
-    if (file == 0 || !permissions.ends_with('s') || to <= begin || end <= from) continue;
+    if (!permissions.ends_with('s') || to <= begin || end <= from) continue;
     const Address first = std::max(from, begin);
-    ranges.push_back({file, static_cast<off_t>(offset + first - from),
+    ranges.push_back({makedev(high, low), inode, static_cast<off_t>(offset + first - from),
                       static_cast<off_t>(std::min(to, end) - first)});
   }
   return ranges;
@@ -148,7 +147,8 @@ void sync_file(Machine& machine, const Thread& thread, int descriptor, bool is_o
 // wrote.
 void record_sync_elsewhere(Machine& machine, const Thread& thread, const Fd& file) {
   if (!machine.disk.simulated()) return;
-  if (file.status().st_nlink == 0) return machine.disk.on_unnamed_synced(file);
+  if (const struct stat status = file.status(); status.st_nlink == 0)
+    return machine.disk.on_unnamed_synced(status.st_dev, status.st_ino, status.st_size);
   const std::string path = canonical_path("/proc/self/fd/" + std::to_string(file.get()));
   if (path.starts_with("/run/")) return;
   machine.refusals.record(thread,
@@ -230,16 +230,22 @@ Attempt msync_call(Machine& machine, Thread& thread) {
   if (checked < 0 || (thread.integer(2) & MS_SYNC) == 0) return thread.answer(checked);
   const Address end =
       thread.argument(0) + (thread.argument(1) + kPageBytes - 1) / kPageBytes * kPageBytes;
-  const std::vector<MappedRange> ranges = mapped_ranges(machine, thread, thread.argument(0), end);
+  std::vector<MappedRange> ranges = mapped_ranges(thread, thread.argument(0), end);
+  for (const auto& [device, inode, offset, length] : ranges)
+    machine.disk.on_unnamed_synced(device, inode, offset + length);
+  std::erase_if(ranges, [&](const MappedRange& each) {
+    return machine.disk.id_of_mapped(each.device, each.inode) == 0;
+  });
   if (ranges.empty()) return thread.answer(0);
   const Disk::Done done = when_done(machine, thread);
   const auto progress = std::make_shared<std::pair<std::size_t, long>>(ranges.size(), 0);
-  for (const auto& [file, offset, length] : ranges) {
-    machine.disk.sync_data(file, offset, length, [done, progress](long result) {
-      auto& [left, worst] = *progress;
-      worst = std::min(worst, result);
-      if (--left == 0) done(worst);
-    });
+  for (const auto& [device, inode, offset, length] : ranges) {
+    machine.disk.sync_data(machine.disk.id_of_mapped(device, inode), offset, length,
+                           [done, progress](long result) {
+                             auto& [left, worst] = *progress;
+                             worst = std::min(worst, result);
+                             if (--left == 0) done(worst);
+                           });
   }
   return thread.wait_until({});
 }
@@ -247,7 +253,7 @@ Attempt msync_call(Machine& machine, Thread& thread) {
 // Only for shared mappings of files.
 Attempt map_call(Machine& machine, Thread& thread) {
   const Fd file = thread.borrow(thread.integer(4));
-  if (machine.disk.id_of(file.status()) == 0 || (file.flags() & O_ACCMODE) != O_RDWR)
+  if (file.status().st_dev != machine.sandbox.disk || (file.flags() & O_ACCMODE) != O_RDWR)
     return thread.proceed();
   const long address = thread.execute();
   if (address >= 0) {

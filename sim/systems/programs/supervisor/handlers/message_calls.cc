@@ -277,15 +277,20 @@ Attempt many_messages_call(Machine& machine, Thread& thread) {
   const Settling settling(*thread.call);
   const unsigned most = std::min<unsigned>(thread.argument(2) & UINT_MAX, IOV_MAX);
   unsigned count = 0;
-  for (bool is_whole = true; count < most && is_whole; ++count) {
-    const Address header = thread.argument(1) + count * sizeof(mmsghdr);
-    const Transfer transfer = transfer_of_message(thread, header, thread.integer(3) | MSG_DONTWAIT);
-    if (count > 0 && (thread.call->socket->events() & (POLLERR | POLLHUP)) != 0) break;
-    const auto result = (sends ? try_to_send : try_to_receive)(machine, thread, transfer);
-    thread.call->transferred = 0;
-    if (!result) break;
-    thread.put(header + offsetof(mmsghdr, msg_len), static_cast<unsigned>(or_throw(*result)));
-    is_whole = !sends || std::cmp_equal(*result, size_of(transfer.buffers));
+  try {
+    for (bool is_whole = true; count < most && is_whole; ++count) {
+      const Address header = thread.argument(1) + count * sizeof(mmsghdr);
+      const Transfer transfer =
+          transfer_of_message(thread, header, thread.integer(3) | MSG_DONTWAIT);
+      if (count > 0 && (thread.call->socket->events() & (POLLERR | POLLHUP)) != 0) break;
+      const auto result = (sends ? try_to_send : try_to_receive)(machine, thread, transfer);
+      thread.call->transferred = 0;
+      if (!result) break;
+      thread.put(header + offsetof(mmsghdr, msg_len), static_cast<unsigned>(or_throw(*result)));
+      is_whole = !sends || std::cmp_equal(*result, size_of(transfer.buffers));
+    }
+  } catch (const CallError&) {
+    if (count == 0) throw;
   }
   if (count > 0 || most == 0) return thread.answer(count);
   if (!may_wait(thread, {.buffers = {}, .message_flags = thread.integer(3)}))

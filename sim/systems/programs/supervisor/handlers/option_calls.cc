@@ -117,7 +117,8 @@ Attempt ioctl_call(Machine& machine, Thread& thread) {
   const auto request = static_cast<unsigned>(thread.argument(1));
   if (request == FIOSETOWN || request == SIOCSPGRP) machine.processes.expect_signals_of_kernel();
   if (!find_socket(machine, thread)) return thread.proceed();
-  const Socket& socket = *thread.call->socket;
+  Socket& socket = *thread.call->socket;
+  socket.settle(thread.call->near);
   const auto tell = [&](std::size_t value) {
     thread.put(thread.argument(2), static_cast<int>(value));
     return thread.answer(0);

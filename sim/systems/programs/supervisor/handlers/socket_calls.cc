@@ -53,8 +53,8 @@ std::map<std::uint64_t, epoll_event> registrations_of(const Thread& thread) {
   return found;
 }
 
-// The stand-in of a socket that has failed to connect has hung up for good, so the descriptor gets
-// a new socket with the same options.
+// The stand-in of a socket that has failed to connect, or listens no more, has hung up for good, so
+// the descriptor gets a new socket with the same options.
 void renew(Machine& machine, Thread& thread) {
   CallState& call = *thread.call;
   const SocketPointer fresh = machine.network.table.add(call.socket->family, SOCK_STREAM);
@@ -196,6 +196,7 @@ Attempt listen_call(Machine& machine, Thread& thread) {
   if (!find_socket(machine, thread))
     return thread.answer(thread.execute(SYS_listen, {thread.argument(0), SOMAXCONN}));
   if (thread.call->socket->is_udp) return thread.answer(-EOPNOTSUPP);
+  if (thread.call->socket->may_begin_again) renew(machine, thread);
   machine.network.tcp.listen(*thread.call->socket, thread.integer(1));
   return settle_and_answer(thread, 0);
 }
@@ -208,12 +209,14 @@ Attempt connect_call(Machine& machine, Thread& thread) {
   CallState& call = *thread.call;
   if (call.socket->is_udp) return connect_udp(machine, thread, *call.socket);
   machine.network.notice_closes();
-  if (call.socket->may_connect_again) renew(machine, thread);
+  if (call.socket->may_begin_again) renew(machine, thread);
   Socket& socket = *call.socket;
   const bool blocks = call.near.blocking();
   if (socket.state == SocketState::kNew) {
-    machine.network.tcp.connect(
-        socket, read_target(machine, thread, socket, thread.argument(1), thread.argument(2)));
+    const Endpoint remote =
+        read_target(machine, thread, socket, thread.argument(1), thread.argument(2));
+    socket.stand_in.make_unwritable(call.near);  // so that even a quick connection gives an edge
+    machine.network.tcp.connect(socket, remote);
     if (!blocks) return settle_and_answer(thread, -EINPROGRESS);
   }
   if (socket.state == SocketState::kListening || socket.connect_has_returned)
@@ -224,7 +227,7 @@ Attempt connect_call(Machine& machine, Thread& thread) {
                   : thread.answer(-EALREADY);
   }
   socket.connect_has_returned = socket.state == SocketState::kOpen;
-  socket.may_connect_again = !socket.connect_has_returned;
+  socket.may_begin_again = !socket.connect_has_returned;
   if (socket.connect_has_returned) return thread.answer(0);
   return settle_and_answer(thread,
                            socket.error != 0 ? -std::exchange(socket.error, 0) : -ECONNABORTED);

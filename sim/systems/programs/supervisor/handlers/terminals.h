@@ -15,7 +15,7 @@ struct Machine;
 bool is_terminal(const struct stat& file);
 Attempt read_terminal(const Machine& machine, Thread& thread, const std::vector<iovec>& buffers,
                       Fd file);
-Attempt write_terminal(const Machine& machine, Thread& thread, const std::vector<iovec>& buffers,
+Attempt write_terminal(Machine& machine, Thread& thread, const std::vector<iovec>& buffers,
                        Fd file);
 
 }  // namespace synchrodb::supervisor

@@ -58,7 +58,8 @@ short watch(Machine& machine, Thread& thread, int descriptor, short events,
   if (const SocketPointer socket = machine.network.table.find(file.status())) {
     if (socket->is_local) machine.network.notice_closes();
     const auto ready = [socket, wanted = events | failures] { return socket->events() & wanted; };
-    thread.watch([ready] { return ready() != 0; });
+    // As on Linux, the wait keeps the socket open.
+    thread.watch([ready, held = std::make_shared<Fd>(std::move(file))] { return ready() != 0; });
     return static_cast<short>(ready());
   }
   const short ready = file.ready(events);
@@ -75,7 +76,7 @@ int select_from(Machine& machine, Thread& thread, std::string& set, int limit, s
     const int bit = 1 << descriptor % 8;
     if ((byte & bit) == 0) continue;
     const short ready = watch(machine, thread, descriptor, events, failures);
-    if (ready == POLLNVAL) throw CallError{EBADF};
+    if (ready == POLLNVAL && thread.call->first) throw CallError{EBADF};
     ready != 0 ? void(++count) : void(byte = static_cast<char>(byte & ~bit));
   }
   return count;

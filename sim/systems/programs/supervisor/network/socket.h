@@ -72,7 +72,7 @@ struct Socket : std::enable_shared_from_this<Socket> {
   std::size_t backlog_limit = 0;
   std::deque<std::shared_ptr<Socket>> backlog;
   bool connect_has_returned = false;
-  bool may_connect_again = false;  // connect() has reported a failure
+  bool may_begin_again = false;  // connect() has reported a failure, or it was a listener
   Nanoseconds dialled_at = 0;
   bool is_local = false;  // its peer is on the same machine
   std::weak_ptr<Socket> local_peer;

@@ -41,10 +41,25 @@ const std::string& known_option(int family, int type, int level, int name,
   return *found->second;
 }
 
+// These decide what a run does, and the real kernel would round them by its own settings.
+std::optional<std::string> independent_value(int name, const std::string& value) {
+  constexpr unsigned kLargestBuffer = 4 << 20;
+  constexpr unsigned kSmallestSendBuffer = 4'608;
+  constexpr unsigned kSmallestReceiveBuffer = 2'304;
+  if (name == SO_RCVTIMEO || name == SO_SNDTIMEO) return value.substr(0, sizeof(timeval));
+  if (name != SO_SNDBUF && name != SO_RCVBUF) return std::nullopt;
+  unsigned asked = 0;
+  value.copy(reinterpret_cast<char*>(&asked), sizeof asked);
+  return bytes_of(std::max(2 * std::min(asked, kLargestBuffer),
+                           name == SO_SNDBUF ? kSmallestSendBuffer : kSmallestReceiveBuffer));
+}
+
 }  // namespace
 
 void SocketOptions::set(int level, int name, const std::string& value) {
-  values_.insert_or_assign({level, name}, known_option(family_, type_, level, name, value));
+  const std::string checked = known_option(family_, type_, level, name, value);
+  const auto own = level == SOL_SOCKET ? independent_value(name, value) : std::nullopt;
+  values_.insert_or_assign({level, name}, own.value_or(checked));
 }
 
 const std::string& SocketOptions::get(int level, int name) const {

@@ -10,7 +10,7 @@ namespace synchrodb::supervisor {
 namespace {
 
 constexpr std::size_t kMaxSockets = 100'000;
-constexpr std::size_t kMaxRetiredSockets = 20'000;
+constexpr std::size_t kRetiredBetweenSweeps = 2'000;
 constexpr std::uint16_t kFirstEphemeralPort = 32'768;
 constexpr std::uint16_t kEphemeralPorts = 28'232;
 constexpr Nanoseconds kTimeWait = 60 * kSecond;
@@ -101,9 +101,16 @@ void SocketTable::retire(Socket& socket) {
   remove(socket);
   if (!has_descriptor) return;
   by_inode_[retired_.emplace_back(socket.stand_in.inode())] = kept;
-  if (retired_.size() <= kMaxRetiredSockets) return;
-  by_inode_.erase(retired_.front());
-  retired_.pop_front();
+  if (retired_.size() >= 2 * retired_after_sweep_ + kRetiredBetweenSweeps) sweep_retired();
+}
+
+// The kernel lists the stand-ins that still have a descriptor.
+void SocketTable::sweep_retired() {
+  std::set<ino_t> open;
+  for (const UnixSocketLine& line : list_unix_sockets()) open.insert(line.inode);
+  std::erase_if(retired_,
+                [&](ino_t inode) { return !open.contains(inode) && by_inode_.erase(inode) != 0; });
+  retired_after_sweep_ = retired_.size();
 }
 
 // ---- Ports.

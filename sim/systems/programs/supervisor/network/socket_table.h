@@ -1,7 +1,6 @@
 // A machine's TCP and UDP sockets, and the ports that they hold.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <memory>
 #include <set>
@@ -41,7 +40,7 @@ class SocketTable {
   std::vector<SocketPointer> take_closed() const;
   void remove(const Socket& socket);
   // The same for a socket that has hung up. Nothing tells when the program closes that, so find()
-  // still knows the latest ones.
+  // still knows it.
   void retire(Socket& socket);
 
   // ---- Ports.
@@ -63,13 +62,16 @@ class SocketTable {
     std::uint64_t sharing = 0;
   };
 
+  void sweep_retired();
+
   std::uint32_t address_;
   bool opens_loopback_;
   const Clock& clock_;
   Fd epoll_;
   std::map<std::uint64_t, SocketPointer> sockets_;
   std::map<ino_t, SocketPointer> by_inode_;
-  std::deque<ino_t> retired_;                                // the oldest first
+  std::vector<ino_t> retired_;
+  std::size_t retired_after_sweep_ = 0;
   std::set<std::pair<std::uint16_t, std::uint64_t>> ports_;  // with the ids of their sockets
   std::map<std::pair<std::uint16_t, std::uint32_t>, ClosedPort> closed_ports_;  // with an address
   std::uint64_t next_id_ = 1;

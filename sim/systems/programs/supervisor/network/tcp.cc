@@ -103,11 +103,12 @@ Socket& Tcp::enqueue(Socket& listener, std::uint64_t id, Endpoint local, Endpoin
 }
 
 void Tcp::on_incoming(const Frame& frame) {
+  const auto port =
+      frame.length != 0 ? static_cast<std::uint16_t>(frame.length) : table_.free_port();
   for (const Endpoint local : table_.entrances(static_cast<std::uint16_t>(frame.number))) {
     if (Socket* listener = choose_listener(local)) {
       const std::uint32_t peer = local.is_v6 ? INADDR_LOOPBACK : sim::parse_address(frame.data);
-      return on_option(
-          enqueue(*listener, frame.id, local, {peer, table_.free_port(), local.is_v6}));
+      return on_option(enqueue(*listener, frame.id, local, {peer, port, local.is_v6}));
     }
   }
   outbox_.push_back({TcpFrame::kReset, frame.id});
@@ -127,6 +128,7 @@ void Tcp::stop_listening(Socket& listener) {
   }
   report_listeners(listener.local.port);
   finish(listener, 0);
+  listener.may_begin_again = true;
 }
 
 // ---- Connecting.
@@ -142,7 +144,8 @@ void Tcp::connect(Socket& socket, Endpoint remote) {
   socket.is_local = table_.is_own(remote.address) &&
                     (!table_.opens_loopback() || choose_listener(remote) != nullptr);
   if (socket.is_local) return dial_within(socket);
-  outbox_.push_back({TcpFrame::kDial, socket.id, remote.port, sim::format_address(remote.address)});
+  outbox_.push_back({TcpFrame::kDial, socket.id, remote.port, sim::format_address(remote.address),
+                     0, socket.local.port});
   on_option(socket);
 }
 

@@ -7,6 +7,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <sstream>
+
 namespace synchrodb::supervisor {
 namespace {
 
@@ -39,6 +41,19 @@ unsigned descriptor_flags(int flags) {
 }
 
 }  // namespace
+
+std::vector<UnixSocketLine> list_unix_sockets() {
+  std::istringstream listed(read_file("/proc/self/net/unix"));
+  std::vector<UnixSocketLine> sockets;
+  std::string skipped;
+  std::getline(listed, skipped);
+  for (std::string line; std::getline(listed, line);) {
+    auto& [flags, type, state, inode, path] = sockets.emplace_back();
+    std::istringstream(line) >> skipped >> skipped >> skipped >> flags >> type >> state >> inode >>
+        path;
+  }
+  return sockets;
+}
 
 // One byte always lies unread at the far end, since closing that end then shows an error.
 long SocketStandIn::open(Thread& thread, int flags) {

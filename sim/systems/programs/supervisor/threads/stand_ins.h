@@ -9,6 +9,17 @@ namespace synchrodb::supervisor {
 // The abstract name at which the supervisor takes the far ends. Programs must not connect to it.
 inline constexpr std::string_view kSupervisorSocket("\0supervisor", 11);
 
+// A line of /proc/net/unix.
+struct UnixSocketLine {
+  std::string flags;
+  std::string type;
+  std::string state;
+  ino_t inode = 0;
+  std::string path;
+};
+// All Unix sockets of the machine, in the order of a hash.
+std::vector<UnixSocketLine> list_unix_sockets();
+
 // A Unix socket whose far end the supervisor holds. To hold the near end too would hide when the
 // program closes it, so what needs that end happens within the program's calls.
 class SocketStandIn {
