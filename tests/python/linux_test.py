@@ -74,8 +74,11 @@ def test_all_that_proc_tells_repeats():
               "ls -il /proc/$$/ /proc/$$/fd; cat /proc/sys/kernel/random/{boot_id,uuid} "
               "/proc/{uptime,stat} "
               "/proc/$$/{stat,status,mountinfo,fdinfo/3}; cd /proc/$$; cat stat")
-    first, again, other = (run("bash", "-c", script, seed=seed) for seed in (1, 1, 2))
+    first = run("bash", "-c", script, seed=1)
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE):  # the real /proc has changed
+        again, other = (run("bash", "-c", script, seed=seed) for seed in (1, 2))
     assert first == again and first.status == 0
+    assert re.search(r"(?m)^ +1 +0 .* init$", first.output)
     assert re.search(r"S +(Thu Jan  1 00:00:00 2026|Wed Dec 31 23:59:5. 2025) .* sleep 9",
                      first.output)
     assert len(set(re.findall(r"(?m)^[0-9a-f-]{36}$", first.output + other.output))) == 4

@@ -84,6 +84,8 @@ ProcFile find_proc_file(Machine& machine, const Thread& reader, const std::strin
     return {ProcFile::Kind::kMadeUp, [=, &machine] { return found->second(machine, id, folder); }};
   const std::string_view name = rest.substr(0, rest.find('/'));
   if (name == "net" || name == "mounts") return find_machine_file(machine, rest);
+  // The first process is the supervisor, whose path differs from one computer to the next.
+  if (id == 1 && name == "cmdline") return {ProcFile::Kind::kMadeUp, [] { return "init"; }};
   if (name == "fdinfo") return describe_descriptor(std::format("{}/{}", folder, rest));
   return {std::ranges::contains(kRealNames, name) ? ProcFile::Kind::kReal
                                                   : ProcFile::Kind::kMissing};

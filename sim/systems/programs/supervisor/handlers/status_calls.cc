@@ -197,6 +197,8 @@ Attempt stat_call(Machine& machine, Thread& thread) {
   } else if (const auto mode = named ? mode_in_proc(machine, thread, *named) : std::nullopt) {
     ::stat("/proc", &file);
     file.st_mode = *mode;
+    file.st_nlink = 1;  // that of /proc counts the real computer's processes
+    file.st_ino = std::hash<std::string>{}(named->path);
   } else if (const long result = thread.execute(); result != 0) {
     if (result == -ENOENT && named) record_missing(machine, thread, named->asked);
     return thread.answer(result);
