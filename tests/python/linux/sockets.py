@@ -354,6 +354,20 @@ def probe_datagrams():
             outcome(client.send, b"x"), outcome(client.sendto, bytes(70_000), target)]
 
 
+def probe_the_header_of_a_datagram():
+    server, client = datagram_socket(), datagram_socket()
+    for option in 12, socket.IP_RECVTOS:  # the first is IP_RECVTTL
+        server.setsockopt(socket.IPPROTO_IP, option, 1)
+    client.setsockopt(socket.IPPROTO_IP, socket.IP_TTL, 7)
+    told = []
+    for chosen, room in (b"", 99), (b"\2", 99), (b"\2", 24), (b"\2", 18), (b"\2\0", 0):
+        control = [(socket.IPPROTO_IP, socket.IP_TOS, chosen)] * bool(chosen)
+        told.append(outcome(client.sendmsg, [b"x"], control, 0, server.getsockname()))
+        if room:
+            told.append(server.recvmsg(1, room)[1:3])
+    return told
+
+
 def probe_a_connected_datagram_socket():
     ours, peer, stranger = datagram_socket(), datagram_socket(), datagram_socket()
     ours.connect(peer.getsockname())

@@ -7,6 +7,7 @@
 #include <climits>
 
 #include "sim/systems/programs/supervisor/calls.h"
+#include "sim/systems/programs/supervisor/handlers/control_messages.h"
 #include "sim/systems/programs/supervisor/handlers/transfers.h"
 
 namespace synchrodb::supervisor {
@@ -35,41 +36,13 @@ void throw_pending_error(Socket& socket) {
 
 // What recvmsg() tells besides the bytes. Only a datagram has a sender.
 void describe_message(const Thread& thread, const Transfer& transfer, std::string_view sender,
-                      std::string_view control, int flags) {
+                      const ControlMessages& control, int flags) {
   if (transfer.name != 0) put_sized(thread, transfer.name, transfer.name_size_at, sender);
   if (transfer.header == 0) return;
   auto message = thread.get<msghdr>(transfer.header);
-  const bool fits = control.size() <= message.msg_controllen;
-  if (fits) thread.write(reinterpret_cast<Address>(message.msg_control), control);
-  message.msg_controllen = fits ? control.size() : 0;
-  message.msg_flags = flags | (fits ? 0 : MSG_CTRUNC);
+  message.msg_flags = flags;
+  put_control_messages(thread, control, message);
   thread.put(transfer.header, message);
-}
-
-template <class Value>
-std::string control_message(int level, int type, const Value& value) {
-  std::string bytes = bytes_of(cmsghdr{CMSG_LEN(sizeof value), level, type}) + bytes_of(value);
-  bytes.resize(CMSG_SPACE(sizeof value));
-  return bytes;
-}
-
-// A server that is bound to all addresses asks which of them a datagram was sent to.
-std::string packet_information(const Socket& socket, Endpoint target) {
-  constexpr int kLoopbackInterface = 1;
-  std::string control;
-  if (socket.options.is_on(IPPROTO_IPV6, IPV6_RECVPKTINFO)) {
-    in6_pktinfo information{{}, kLoopbackInterface};
-    bytes_of(target, AF_INET6)
-        .copy(reinterpret_cast<char*>(&information.ipi6_addr), sizeof(in6_addr),
-              offsetof(sockaddr_in6, sin6_addr));
-    control += control_message(IPPROTO_IPV6, IPV6_PKTINFO, information);
-  }
-  if (socket.options.is_on(IPPROTO_IP, IP_PKTINFO) && !target.is_v6) {
-    const in_addr address{htonl(target.address)};
-    control +=
-        control_message(IPPROTO_IP, IP_PKTINFO, in_pktinfo{kLoopbackInterface, address, address});
-  }
-  return control;
 }
 
 // These four give the call's result, or nothing if it would wait.
@@ -84,7 +57,7 @@ std::optional<long> receive_datagram(Machine& machine, Thread& thread, const Tra
   const std::size_t size = std::min(whole, size_of(transfer.buffers));
   thread.scatter(transfer.buffers, 0, std::string_view(datagram.bytes).substr(0, size));
   describe_message(thread, transfer, bytes_of(datagram.from, socket.family),
-                   packet_information(socket, datagram.to), size < whole ? MSG_TRUNC : 0);
+                   control_messages_of(socket, datagram), size < whole ? MSG_TRUNC : 0);
   if ((transfer.message_flags & MSG_PEEK) == 0) Udp::pop(socket);
   return (transfer.message_flags & MSG_TRUNC) != 0 ? whole : size;
 }
@@ -105,7 +78,7 @@ std::optional<long> receive_bytes(Machine& machine, Thread& thread, const Transf
                          socket.bytes_before_urgent || !may_wait(thread, transfer);
   if (!bytes.empty()) note_input(machine, thread, &socket);
   if ((flags & MSG_TRUNC) == 0) thread.scatter(transfer.buffers, received, bytes);
-  describe_message(thread, transfer, "", "", 0);
+  describe_message(thread, transfer, "", {}, 0);
   if ((flags & MSG_PEEK) != 0) return is_enough ? std::optional(std::ssize(bytes)) : std::nullopt;
   received += bytes.size();
   machine.network.tcp.consume(socket, bytes.size());
@@ -133,7 +106,8 @@ std::optional<long> send_datagram(Machine& machine, Thread& thread, const Transf
   std::string bytes = thread.gather(transfer.buffers, 0, kTooLong);
   const long size = std::ssize(bytes);
   socket.last_sender = thread.process().id;
-  machine.network.udp.send(socket, target, std::move(bytes));
+  machine.network.udp.send(socket, target, std::move(bytes),
+                           header_to_send(thread, socket, transfer.header, target.is_v6));
   return size;
 }
 
@@ -169,7 +143,7 @@ long receive_urgent(const Thread& thread, const Transfer& transfer, Socket& sock
   if (!socket.urgent_byte || socket.options.is_on(SOL_SOCKET, SO_OOBINLINE)) return -EINVAL;
   const std::size_t size = std::min<std::size_t>(size_of(transfer.buffers), 1);
   thread.scatter(transfer.buffers, 0, {&*socket.urgent_byte, size});
-  describe_message(thread, transfer, "", "", MSG_OOB);
+  describe_message(thread, transfer, "", {}, MSG_OOB);
   if ((transfer.message_flags & MSG_PEEK) == 0) socket.urgent_byte.reset();
   return static_cast<long>(size);
 }

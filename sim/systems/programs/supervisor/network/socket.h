@@ -27,10 +27,17 @@ class ByteQueue {
   std::size_t taken_ = 0;
 };
 
+// What a sender may choose of an IP header. Between machines these arrive as their defaults.
+struct HeaderFields {
+  int hop_limit = 64;
+  int traffic_class = 0;
+};
+
 struct Datagram {
   Endpoint from;
   Endpoint to;
   std::string bytes;
+  HeaderFields header{};
 };
 
 struct Socket : std::enable_shared_from_this<Socket> {

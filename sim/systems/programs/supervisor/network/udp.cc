@@ -39,12 +39,12 @@ void Udp::disconnect(Socket& socket) {
   socket.local = {socket.bound.address, socket.local.port, is_v6};
 }
 
-void Udp::send(Socket& socket, Endpoint target, std::string bytes) {
+void Udp::send(Socket& socket, Endpoint target, std::string bytes, HeaderFields header) {
   if (target.port == 0) throw CallError{EINVAL};
   if (bytes.size() > kMaxDatagramBytes) throw CallError{EMSGSIZE};
   if (target.address == INADDR_ANY) target.address = INADDR_LOOPBACK;
   if (socket.local.port == 0) table_.bind(socket, socket.local);
-  Datagram datagram{table_.source_for(socket, target), target, std::move(bytes)};
+  Datagram datagram{table_.source_for(socket, target), target, std::move(bytes), header};
   if (table_.is_own(target.address)) {
     if (deliver(datagram)) return;
     if (!table_.opens_loopback()) return on_unreachable(socket.local.port, target, "");

@@ -21,7 +21,7 @@ class Udp {
   void bind(Socket& socket, Endpoint local);
   void connect(Socket& socket, Endpoint remote);
   static void disconnect(Socket& socket);
-  void send(Socket& socket, Endpoint target, std::string bytes);
+  void send(Socket& socket, Endpoint target, std::string bytes, HeaderFields header);
   // Removes the first datagram.
   static void pop(Socket& socket);
 
