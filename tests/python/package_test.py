@@ -18,7 +18,7 @@ STUBS = ROOT / "bindings/python/synchrodb"
 @pytest.mark.parametrize("module", [_core, _net], ids=["_core", "_net"])
 def test_the_stub_names_what_the_module_has(module):
     text = (STUBS / f"{module.__name__.rpartition('.')[2]}.pyi").read_text()
-    stubbed = set(re.findall(r"^(?:class|def) (\w+)", text, re.MULTILINE))
+    stubbed = set(re.findall(r"^(?:class |def |(?=[A-Z]\w*: ))(\w+)", text, re.MULTILINE))
     made = {name for name in vars(module) if not name.startswith("_")}
     assert stubbed == made
     for name in sorted(made):

@@ -298,7 +298,7 @@ void write_etc(const SandboxOptions& options) {
                    "::" + std::string(sim::kDiskPath) + ":/bin/sh\n");
   // Other machines have no IPv6, and servers listen at the first address that they are given.
   replace_file("gai.conf", "precedence ::ffff:0:0/96 100\n");
-  replace_file("group", "root:x:0:\ntester:x:" + std::string(kUser) + ":\n");
+  replace_file("group", "root:x:0:\ntester:x:" + std::string(kUser) + ":\nnogroup:x:65534:\n");
 }
 
 // Files of an overlay have another device than its folders.
