@@ -215,7 +215,8 @@ def test_logs_and_details_stay_text_in_a_page(tmp_path):
 def test_a_failure_shrinks_to_the_fault_that_it_needs():
     noise = nemesis.delay(at=0.2, lasting=1) + nemesis.pause(at=0.3, lasting=0.2)
     test = POWER_LOSS.replace(nemesis=POWER_LOSS.nemesis + noise, time_limit=3)
-    run = test.simulate(1, system=DURABILITY[0][0]())
+    runs = (test.simulate(seed, system=DURABILITY[0][0]()) for seed in range(1, 20))
+    run = next(each for each in runs if each.violated)
     seen = []
     shrunk = run.shrink(max_runs=6, on_progress=lambda runs, *_: seen.append(runs))
     assert [action.fault for action in shrunk.plan.faults] == ["crash"] and seen

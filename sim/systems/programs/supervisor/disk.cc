@@ -166,17 +166,19 @@ void Disk::apply(Change& change, long result) {
 
 void Disk::sync(FileId file, Done done) {
   report_mapped_writes(file);
-  ask({Frame::Kind::kSync, file}, [done](const Frame& answer) { done(answer.number); });
+  ask({Frame::Kind::kSync, file},
+      [done = std::move(done)](const Frame& answer) { done(answer.number); });
 }
 
 void Disk::sync_data(FileId file, off_t offset, off_t length, Done done) {
   report_mapped_writes(file, offset, length);
   ask({Frame::Kind::kDataSync, file, offset, "", 0, length},
-      [done](const Frame& answer) { done(answer.number); });
+      [done = std::move(done)](const Frame& answer) { done(answer.number); });
 }
 
 void Disk::ask_space(std::function<void(std::int64_t, std::int64_t)> done) {
-  ask({Frame::Kind::kSpace}, [done](const Frame& answer) { done(answer.number, answer.length); });
+  ask({Frame::Kind::kSpace},
+      [done = std::move(done)](const Frame& answer) { done(answer.number, answer.length); });
 }
 
 // ---- What the kernel has done already.

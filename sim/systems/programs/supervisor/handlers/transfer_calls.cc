@@ -209,7 +209,8 @@ Attempt read_call(Machine& machine, Thread& thread) {
   if (is_terminal(status) && !transfer.offset)
     return read_terminal(machine, thread, transfer.buffers, std::move(file));
   if (S_ISCHR(status.st_mode) || transfer.offset) return thread.proceed_uninterrupted();
-  if ((thread.call->socket = machine.network.table.find(status))) {
+  thread.call->socket = machine.network.table.find(status);
+  if (thread.call->socket) {
     thread.call->near = std::move(file);
     return receive_from_socket(machine, thread, transfer);
   }
@@ -239,7 +240,8 @@ Attempt write_call(Machine& machine, Thread& thread) {
   if (is_terminal(status) && !transfer.offset)
     return write_terminal(machine, thread, transfer.buffers, std::move(file));
   if (S_ISCHR(status.st_mode) || transfer.offset) return thread.proceed();
-  if ((thread.call->socket = machine.network.table.find(status))) {
+  thread.call->socket = machine.network.table.find(status);
+  if (thread.call->socket) {
     thread.call->near = std::move(file);
     return send_to_socket(machine, thread, transfer);
   }
