@@ -139,8 +139,13 @@ std::vector<bool> SimDisk::survivors(CrashMode mode, std::uint32_t tear) {
   switch (mode) {
     case CrashMode::kLoseAll:
       return std::vector<bool>(undo_.size(), false);
-    case CrashMode::kKeepPrefix:
-      return writes_back_files_apart ? surviving_prefix_of_each_file(tear) : surviving_prefix(tear);
+    case CrashMode::kKeepPrefix: {
+      if (!writes_back_files_apart) return surviving_prefix(tear);
+      // A loss of power that takes no write shows little that a kill does not, so it is rare.
+      std::vector<bool> survives = surviving_prefix_of_each_file(tear);
+      return std::ranges::contains(survives, false) ? survives
+                                                    : surviving_prefix_of_each_file(tear);
+    }
     case CrashMode::kKeepSubset:
       break;
   }

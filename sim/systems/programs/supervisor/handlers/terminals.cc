@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <linux/major.h>
 #include <poll.h>
-#include <sched.h>
 #include <sys/ioctl.h>
 #include <sys/sysmacros.h>
 #include <termios.h>
@@ -34,7 +33,6 @@ int unread_bytes(const Fd& file) {
 void await_bytes(const Fd& reader, int expected, int milliseconds) {
   constexpr int kBufferBytes = 4'095;
   if (!reader || (reader.ready(POLLIN) & POLLIN) == 0) return;
-  ::sched_yield();
   for (; milliseconds > 0 && unread_bytes(reader) < std::min(expected, kBufferBytes);
        --milliseconds)
     ::poll(nullptr, 0, 1);
