@@ -23,6 +23,7 @@ from .interfaces import BrokerClient, Delivery
 
 #: The server only checks that this port is free on all addresses, which a proxied one is not.
 _CHECKED_PORT = 25_672
+_PEER_PORT = "[{kernel, [{inet_dist_listen_min, %(port)d}, {inet_dist_listen_max, %(port)d}]}].\n"
 
 
 class RabbitClient(BrokerClient):
@@ -140,6 +141,7 @@ class RabbitMQ(Cluster):
         return {"PATH": self._search_path, "RABBITMQ_PLUGINS_DIR": str(node.folder / "plugins"),
                 "HOME": str(node.folder), "RABBITMQ_CONF_ENV_FILE": str(node.folder / "none"),
                 "RABBITMQ_CONFIG_FILE": str(node.folder / "rabbitmq.conf"),
+                "RABBITMQ_ADVANCED_CONFIG_FILE": str(node.folder / "advanced.config"),
                 "RABBITMQ_ENABLED_PLUGINS_FILE": str(node.folder / "enabled_plugins"),
                 "RABBITMQ_MNESIA_BASE": str(node.data), "RABBITMQ_LOG_BASE": str(node.folder),
                 "RABBITMQ_LOGS": "-", "RABBITMQ_NODENAME": _name(node),
@@ -153,14 +155,14 @@ class RabbitMQ(Cluster):
     def command(self, node: ProxiedNode) -> list[str]:
         """The server, which finds its peers in its settings."""
         settings = {"listeners.tcp.1": node.listening("client"), "loopback_users": "none",
-                    "distribution.listener.port_range.min": node.ports["peer"],
-                    "distribution.listener.port_range.max": node.ports["peer"],
                     "cluster_formation.peer_discovery_backend": "classic_config",
                     **{f"cluster_formation.classic_config.nodes.{each.id}": _name(each)
                        for each in self.nodes.values()}, **self.options}
         settings.pop("durable", None)
         (node.folder / "rabbitmq.conf").write_text("".join(f"{name} = {value}\n"
                                                            for name, value in settings.items()))
+        # Before 3.10, rabbitmq.conf has no setting for the peers' port.
+        (node.folder / "advanced.config").write_text(_PEER_PORT % {"port": node.ports["peer"]})
         if not self.simulated:
             (cookie := node.folder / ".erlang.cookie").touch(0o600)
             cookie.write_text(self._secret)
