@@ -61,6 +61,7 @@ if(SYNCHRODB_PYTHON)  # the command `synchrodb`, with the package where that loo
   list(APPEND linked synchrodb_core synchrodb_net_module)
   if(TARGET synchrodb-supervisor)
     install(TARGETS synchrodb-supervisor RUNTIME DESTINATION ${own}/bin COMPONENT server)
+    list(APPEND linked synchrodb-supervisor)
   endif()
 endif()
 install_notices("${linked}" ${CMAKE_INSTALL_DOCDIR} server)

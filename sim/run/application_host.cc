@@ -38,8 +38,10 @@ ApplicationHost::ApplicationHost(World& world, ClusterSystem& system, std::funct
       wake_(std::move(wake)) {
   system.on_news = wake_;
   system.nemesis().on_fault = [this](Nemesis::Change change) {
+    const bool holds = spec_of(find_fault(change.action.fault).value()).family == "threads";
     faults_.push_back(std::move(change));
-    wake_();
+    if (!holds) return wake_();
+    if (on_holds) on_holds(faults_.back());
   };
 }
 

@@ -56,6 +56,9 @@ class ApplicationHost {
   // Each with the client that it was sent to.
   std::vector<std::pair<std::uint32_t, Datagram>> take_datagrams();
   std::vector<Nemesis::Change> take_fault_changes();
+  // A fault that holds threads wakes nobody, since each step of the caller changes the run, and a
+  // list of holds must give the same run as the fault that has drawn them. It is told here at once.
+  std::function<void(const Nemesis::Change&)> on_holds;
 
   // ---- Faults.
   // The times of the plan's faults, and its faulty_time, count from this call. Once.

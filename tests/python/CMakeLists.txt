@@ -23,6 +23,6 @@ set_tests_properties(python.app_libraries PROPERTIES TIMEOUT 7200 FIXTURES_REQUI
 # For their long tests.
 set_tests_properties(python.one_seed PROPERTIES TIMEOUT 3600)
 set_tests_properties(python.simulated_systems python.calibration_servers
-                     python.calibration_services python.real_systems
+                     python.calibration_services python.real_systems python.holds
                      python.client_libraries python.network_bugs python.linux PROPERTIES TIMEOUT 7200)
 alone(python.speed python.browser)

@@ -5,7 +5,7 @@ import synchrodb as sdb
 from synchrodb import nemesis
 
 TIMED = [row["name"] for row in sdb.fault_table()
-         if row["family"] not in ("code", "application", "outage", "operator")]
+         if row["family"] not in ("code", "application", "outage", "operator", "threads")]
 # A stopped clock breaks leases, which the model does not promise to survive.
 OPTIONS = {"pause-clock-stopped": {"lease": 0}}
 COMPANY = dict.fromkeys(["lost-writes", "torn-write", "lost-rename"], nemesis.crash(at=5))

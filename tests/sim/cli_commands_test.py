@@ -515,6 +515,8 @@ class Lists(CliTest):
                     self.assertIn("needs an application", done.stderr)
                 elif fault["family"] == "operator":
                     self.assertIn("needs a system that has actions", done.stderr)
+                elif fault["family"] == "threads":
+                    self.assertIn("needs unmodified programs", done.stderr)
                 else:
                     self.assertIn(done.returncode, (0, 1, 3), word + done.stderr)
         for option in json.loads(sim("list", "options", "--json").stdout):

@@ -17,7 +17,8 @@ from pathlib import Path
 from typing import Any
 
 from . import _core
-from .cli import app_command, demo_command, doctor_command, maelstrom_command, system_command
+from .cli import (app_command, demo_command, doctor_command, maelstrom_command, replay_command,
+                  system_command)
 from .cli.arguments import add_faults, add_seeds, load_file, natural
 from .cli.programs import PROGRAMS, become
 from .installation import own_command
@@ -34,7 +35,7 @@ _COMMANDS = {
     "maelstrom": "test a node that was written for Maelstrom",
     "doctor": "see whether programs can be simulated on this computer",
     "run": "run a test that is written in Python",
-    "replay": "run a stored run again",
+    "replay": "run a stored run again, also under gdb",
     "report": "write a run, a campaign or all stored results as HTML",
     "serve": "browse the stored results",
     **PROGRAMS}
@@ -44,9 +45,6 @@ servers; what comes of it is kept in the store. The servers are those of the tes
 synchrodb.Etcd(3), or else SynchroDB's. Of a file that defines a function `main` instead,
 that is called, with the other arguments as its command line; the Run or Campaign that it returns,
 or a list of these, is kept."""
-_REPLAY = """\
-Simulates a run of a store again, with the Python code that was stored with it. That code is
-executed: replay only what you trust."""
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -59,8 +57,8 @@ def _parser() -> argparse.ArgumentParser:
                          ("maelstrom", maelstrom_command), ("doctor", doctor_command)):
         module.add_arguments(commands.add_parser(name, description=module.DESCRIPTION))
     _add_run_arguments(commands.add_parser("run", description=_RUN))
-    replay = commands.add_parser("replay", description=_REPLAY)
-    replay.add_argument("path", metavar="FOLDER", help="of a run in a store")
+    replay_command.add_arguments(commands.add_parser("replay",
+                                                     description=replay_command.DESCRIPTION))
     report = commands.add_parser("report")
     report.add_argument("path", metavar="PATH", help="a folder: of the store, or the store itself")
     report.add_argument("--output", metavar="FILE.html",
@@ -264,9 +262,7 @@ def _again(asked: argparse.Namespace, what: Any) -> str:
 
 
 def _replay(asked: argparse.Namespace) -> int:
-    from .store import Entry
-
-    run = Entry(asked.path).replay()
+    run = replay_command.run(asked, _say)
     _say_verdict(run)
     return _CODES[run.verdict]
 

@@ -95,6 +95,10 @@ constexpr std::array kAppKillParameters{kWhichProcess,
 constexpr std::array kAppClockParameters{
     kWhichProcess, FaultParameter{"offset-ms", 5'000, -86'400'000, 86'400'000}};
 
+constexpr FaultParameter kHoldTime{"hold-us", 20'000, 1, 10'000'000};
+constexpr std::array kHoldAtRandomParameters{FaultParameter{"per-second", 50, 1, 2'000}, kHoldTime};
+constexpr std::array kHoldAtParameters{kHoldTime};
+
 constexpr std::array kFaults{
     FaultSpec{FaultKind::kDelay, "delay", "network",
               "messages take a minimum plus an exponential delay; at time 0, for the whole run, it "
@@ -415,6 +419,15 @@ constexpr std::array kFaults{
               "compact, or to replace a disk",
               "GitLab, 31 January 2017: a data folder was removed to set up a standby anew",
               {}},
+    FaultSpec{FaultKind::kHoldAtRandom, "hold-at-random", "threads",
+              "so many times a second an instruction of an unmodified program is drawn, and the "
+              "next thread that comes to it waits there",
+              "a thread that is preempted between a check and its act (Lu et al., ASPLOS 2008)",
+              kHoldAtRandomParameters},
+    FaultSpec{FaultKind::kHoldAt, "hold-at", "threads",
+              "the next thread that comes to the instruction in `action`, such as etcd+0x4a3f20, "
+              "waits there; shrinking makes these of hold-at-random",
+              "the same, at one place", kHoldAtParameters},
 };
 static_assert(kFaults.size() == static_cast<std::size_t>(FaultKind::kCount));
 

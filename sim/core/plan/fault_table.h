@@ -87,6 +87,9 @@ enum class FaultKind : std::uint8_t {
   kMinorityOutage,
   // operator
   kOperatorAction,
+  // threads
+  kHoldAtRandom,
+  kHoldAt,
   kCount,
 };
 

@@ -28,6 +28,9 @@ constexpr std::array kOptions{
     OptionSpec{"ext4-defaults", "", 0, 0, 1,
                "a loss of power spares what ext4 with its default options keeps of the files of "
                "unmodified programs, although it does not promise that"},
+    OptionSpec{"cores", "", 1, 1, 8,
+               "unmodified programs see so many, and start threads for them; with more than one, a "
+               "hold can split an instruction that reads and writes memory"},
     OptionSpec{"burst", "operations", 3, 1, 1'000,
                "clients of unmodified programs begin so many at once on average, so that they "
                "overlap at a low rate too"},

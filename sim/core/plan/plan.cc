@@ -381,6 +381,9 @@ Result<> check_fault_words(const PlanShape& shape) {
     if (spec_of(named.front()).family == "operator") {
       return invalid_field("faults", in_quotes(word) + " needs a system that has actions");
     }
+    if (spec_of(named.front()).family == "threads") {
+      return invalid_field("faults", in_quotes(word) + " needs unmodified programs");
+    }
     const auto groups = shape.options.find("groups");
     if (groups != shape.options.end() && groups->second == 1 &&
         named == std::vector{FaultKind::kSlotMove}) {

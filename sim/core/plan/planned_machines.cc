@@ -46,7 +46,7 @@ bool suits_machines(FaultKind kind) {
       return true;
     default:
       return is_among(std::string(spec_of(kind).family),
-                      {"network", "connection", "application", "operator"});
+                      {"network", "connection", "application", "operator", "threads"});
   }
 }
 
@@ -70,10 +70,11 @@ Result<> check_machines(const Plan& plan) {
 Result<> check_aim_at_machines(const std::string& field, const FaultAction& action,
                                const Plan& plan) {
   const FaultKind kind = find_fault(action.fault).value();
-  const bool needs_action = kind == FaultKind::kOperatorAction || kind == FaultKind::kKnobs;
+  const bool needs_action =
+      kind == FaultKind::kOperatorAction || kind == FaultKind::kKnobs || kind == FaultKind::kHoldAt;
   if (needs_action == action.action.empty() || !is_one_line(action.action))
     return invalid_field(field + ".action",
-                         "operator-action and knobs need one, and no other fault has one");
+                         "operator-action, knobs and hold-at need one, and no other fault has one");
   const bool is_aimed = !machines_called(plan, action.target).empty();
   if ((!is_aimed && plan.nodes > 0) || suits_machines(kind) || is_nature(action)) return {};
   return invalid_field(field + ".fault",

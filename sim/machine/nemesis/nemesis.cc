@@ -256,7 +256,7 @@ void Nemesis::announce(const Active& active, bool begins) {
   if (!on_fault) return;
   const std::string family(spec_of(active.kind).family);
   const bool is_of_guests = !active.guests.empty() && !is_among(family, {"network", "connection"});
-  if (begins && (is_of_guests || is_among(family, {"application", "operator"})))
+  if (begins && (is_of_guests || is_among(family, {"application", "operator", "threads"})))
     world_.counters.offer(active.kind);
   FaultAction action = *active.action;
   action.nodes = active.victims;

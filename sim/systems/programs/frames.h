@@ -101,11 +101,21 @@ struct Frame {
     kDataSync,         // number: the offset; length: bytes, or 0 for all
     kSpace,            //
     kDiskDone,         // number: the bytes written or free, or minus an errno; length: the capacity
+
+    // ---- Threads. A digest covers the numbers of kinds, so new ones come last.
+    kDebug,  // in the first turn. id, number: the descriptors of the session and of gdb
+    kCores,  // in the first turn. number: how many the programs see
+    // `id` is the fault. A site is a file's name or path, "+0x" and an address in it.
+    kHoldAt,        // number: for how long; data: the site
+    kHoldAtRandom,  // number: for how long; data: about how many a second, as text
+    kEndHolds,      //
+    kHeld,          // data: the site
   };
 
   bool is_of_network() const { return kind >= Kind::kListen && kind < Kind::kCreate; }
   bool reports_disk_change() const { return kind >= Kind::kCreate && kind < Kind::kWrite; }
   bool changes_name() const { return kind >= Kind::kCreate && kind <= Kind::kRemove; }
+  bool is_of_holds() const { return kind >= Kind::kHoldAt && kind <= Kind::kHeld; }
   bool asks_disk() const { return kind >= Kind::kWrite && kind < Kind::kDiskDone; }
 
   Kind kind{};

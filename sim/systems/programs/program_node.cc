@@ -114,6 +114,7 @@ Instant ProgramNode::next_turn() const {
 void ProgramNode::take_turn() {
   Kernel& kernel = machine_.kernel;
   sockets_.add_changes(inputs_);
+  inputs_.append_range(std::exchange(programs_.holds[machine_.index], {}));
   clock_was_set_ = false;
   SupervisorProcess::Turn turn =
       supervisor_->run(machine_.clock.now(), stamp_reading(machine_.clock.wall_now()),
@@ -143,6 +144,7 @@ void ProgramNode::perform(Frame frame) {
   if (frame.is_of_network()) return sockets_.perform(frame);
   if (frame.kind == Kind::kOutput) return on_output(frame);
   if (frame.kind == Kind::kExited) return on_exit(frame);
+  if (frame.kind == Kind::kHeld) return report("held", formatted("{} {}", frame.id, frame.data));
   report("refused", std::move(frame.data));
 }
 
@@ -208,7 +210,8 @@ void ProgramNode::give_up(const std::string& why) {
 
 void ProgramNode::report(const char* kind, std::string text) {
   programs_.events.push_back({machine_.kernel.now(), machine_.index, kind, std::move(text)});
-  if (std::string_view(kind) != "output" && programs_.on_event) programs_.on_event();
+  const bool is_routine = std::string_view(kind) == "output" || std::string_view(kind) == "held";
+  if (!is_routine && programs_.on_event) programs_.on_event();
 }
 
 }  // namespace synchrodb::sim

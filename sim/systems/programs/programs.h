@@ -27,6 +27,7 @@ struct ProgramEvent {
   // exited                unasked; the machine starts again a second later
   // exited-on-disk-fault  the same, on a disk that a fault has made fail
   // refused               what a program cannot have here, as the data of kRefusedCall
+  // held                  a thread, as kHeld says: the fault, a space and the site
   // gave-up               why the machine does nothing more; never the program's defect
   const char* kind = "";
   std::string text;
@@ -44,9 +45,11 @@ class Programs {
   Launcher launch;
   // So many machines stand by besides the plan's nodes, until the caller starts them.
   std::uint32_t spares = 0;
-  // Called for each event but output.
+  // Called for each event but output and holds.
   std::function<void()> on_event;
   std::vector<ProgramEvent> events;
+  // By machine: frames that go with its next turn, and cause none.
+  std::map<std::uint32_t, Frames> holds;
   // Of each machine that has been started, for as long as the run lasts.
   std::map<std::uint32_t, ProgramDisk*> disks;
   std::uint64_t output_bytes = 0;

@@ -40,6 +40,9 @@ Frames describe_machine(const Launch& launch, std::uint64_t seed, std::uint32_t 
        static_cast<std::uint64_t>(launch.trace_since.ns)}};
   if (!launch.data_folder.empty()) frames.push_back({Kind::kDataFolder, 0, 0, launch.data_folder});
   if (launch.opens_loopback) frames.push_back({Kind::kOpenLoopback});
+  frames.push_back({Kind::kCores, 0, launch.cores});
+  if (const auto& files = launch.debugging)
+    frames.push_back({Kind::kDebug, static_cast<std::uint64_t>(files->first), files->second});
   for (const std::string& path : launch.shared)
     frames.push_back({Kind::kShared, 0, launch.shared_by, path});
   for (const std::string& line : launch.hosts) frames.push_back({Kind::kHost, 0, 0, line});
@@ -107,9 +110,11 @@ void SupervisorProcess::spawn(const Launch& launch) {
   for (int stream = 0; stream < kChannelDescriptor; ++stream) {
     ::posix_spawn_file_actions_addopen(&actions, stream, "/dev/null", O_RDWR, 0);
   }
-  for (const auto& [descriptor, limit] : {launch.outline, launch.trace}) {
+  const auto [session, gdb] = launch.debugging.value_or(std::pair(-1, -1));
+  for (const int descriptor : {launch.outline.descriptor, launch.trace.descriptor, session, gdb}) {
     // A copy onto itself keeps a descriptor open across exec.
-    if (limit > 0) ::posix_spawn_file_actions_adddup2(&actions, descriptor, descriptor);
+    if (descriptor > kChannelDescriptor)
+      ::posix_spawn_file_actions_adddup2(&actions, descriptor, descriptor);
   }
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);

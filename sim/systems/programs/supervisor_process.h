@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/types.h"
@@ -48,6 +49,9 @@ struct Launch {
   Duration trace_since = {};
   std::string data_folder = {};  // where programs also find kDataFolder, which `files` must hold
   bool opens_loopback = false;   // other machines reach what listens only at 127.0.0.1
+  std::int64_t cores = 1;        // that programs see
+  // The descriptors of a debugging session and of gdb's connection, as those of a Log.
+  std::optional<std::pair<int, int>> debugging = {};
 };
 
 // What a machine's kernel keeps from one life of its programs to the next.

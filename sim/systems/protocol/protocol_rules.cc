@@ -43,6 +43,9 @@ std::string unsuitable(const FaultAction& action, const Vocabulary& declared) {
       return "it strikes an application, which a protocol does not have";
     case FaultKind::kOperatorAction:
       return "a protocol has no actions";
+    case FaultKind::kHoldAtRandom:
+    case FaultKind::kHoldAt:
+      return "it strikes the threads of unmodified programs";
     default:
       return "";
   }

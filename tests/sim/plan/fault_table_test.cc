@@ -35,9 +35,9 @@ TEST(FaultTable, NamesAreUniqueAndInKebabCase) {
 }
 
 TEST(FaultTable, EveryFaultSaysWhatItDoesAndWhereItWasSeen) {
-  const std::set<std::string_view> families{"network",    "clock",       "disk",   "process",
-                                            "cluster",    "shards",      "code",   "beyond",
-                                            "connection", "application", "outage", "operator"};
+  const std::set<std::string_view> families{
+      "network", "clock",      "disk",        "process", "cluster",  "shards", "code",
+      "beyond",  "connection", "application", "outage",  "operator", "threads"};
   for (const FaultSpec& spec : fault_table()) {
     EXPECT_TRUE(families.contains(spec.family)) << spec.name;
     EXPECT_FALSE(spec.description.empty()) << spec.name;

@@ -34,7 +34,7 @@ std::set<std::string> faults_of(const Plan& plan) {
 }
 
 bool is_of_users_code(const FaultSpec& spec) {
-  return spec.family == "application" || spec.family == "operator";
+  return spec.family == "application" || spec.family == "operator" || spec.family == "threads";
 }
 
 std::string family_of(const std::string& fault) {

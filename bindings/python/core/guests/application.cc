@@ -10,6 +10,7 @@
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"
 #include "bindings/python/core/guests/disk_loan.h"
+#include "bindings/python/core/guests/python_frames.h"
 #include "bindings/python/core/recording.h"
 #include "sim/run/application_host.h"
 #include "sim/run/run.h"
@@ -27,6 +28,7 @@ struct HostLoan {
   ApplicationHost* host = nullptr;
   std::optional<sim::Stream> random;
   sim::Programs* programs = nullptr;
+  py::object holds_watcher = {};  // the host ends without the GIL, so it cannot own this
 
   ApplicationHost& get() const {
     if (host == nullptr) refuse_value("host", "it lasts as long as its run");
@@ -309,6 +311,13 @@ void bind_nodes(HostClass& host) {
             loan.get().set_leader(index);
           },
           py::arg("index"), "Of programs: the node that faults take for the leader.")
+      .def(
+          "send_holds",
+          [](const HostLoan& loan, std::uint32_t index, const std::vector<PythonFrame>& inputs) {
+            programs_of(loan).holds[index].append_range(to_frames(inputs));
+          },
+          py::arg("index"), py::arg("inputs"),
+          "Adds inputs to a node's next turn, as Machine.run takes them.")
       .def("operate", &operate, py::arg("index"), py::arg("operation"),
            "Does to a node what an operator does: kill-if-stopping, kill, terminate, start, wipe.");
 }
@@ -317,6 +326,17 @@ void bind_faults(HostClass& host) {
   host.def("fault_changes", &fault_changes,
            "Since the last call: (serial, action with its victims among the nodes, whether it "
            "begins, its victims among the plan's machines).")
+      .def(
+          "watch_holds",
+          [](HostLoan& loan, const py::function& watcher) {
+            loan.get().on_holds = [&loan](const sim::Nemesis::Change& change) {
+              const py::gil_scoped_acquire held;
+              loan.holds_watcher(change.serial, change.action, change.begins);
+            };
+            loan.holds_watcher = watcher;
+          },
+          py::arg("watcher"),
+          "Faults that hold threads cause no step, but call watcher(serial, action, begins).")
       .def("count_hit", &count_hit, py::arg("fault"),
            "A fault that the caller has carried out has hit something.")
       .def(

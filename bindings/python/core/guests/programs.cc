@@ -12,6 +12,7 @@
 #include "bindings/python/core/convert.h"
 #include "bindings/python/core/errors.h"
 #include "bindings/python/core/guests/disk_loan.h"
+#include "bindings/python/core/guests/python_frames.h"
 #include "sim/systems/programs/launch_files.h"
 #include "sim/systems/programs/program_rules.h"
 
@@ -50,22 +51,15 @@ constexpr std::array kFrameNames{FrameName{Frame::Kind::kData, "data"},
                                  FrameName{Frame::Kind::kLimits, "limits"},
                                  FrameName{Frame::Kind::kUdpPort, "udp-port"},
                                  FrameName{Frame::Kind::kDatagram, "datagram"},
-                                 FrameName{Frame::Kind::kUnreachable, "unreachable"}};
+                                 FrameName{Frame::Kind::kUnreachable, "unreachable"},
+                                 FrameName{Frame::Kind::kHoldAt, "hold-at"},
+                                 FrameName{Frame::Kind::kHoldAtRandom, "hold-at-random"},
+                                 FrameName{Frame::Kind::kEndHolds, "end-holds"},
+                                 FrameName{Frame::Kind::kHeld, "held"}};
 
-using PythonFrame = std::tuple<std::string, std::uint64_t, std::int64_t, std::string>;
 using PythonLog = std::pair<int, std::int64_t>;
 using PythonFile =
     std::tuple<std::string, std::optional<std::string>, std::optional<std::uint32_t>>;
-
-sim::Frames to_frames(const std::vector<PythonFrame>& given) {
-  sim::Frames frames;
-  for (const auto& [name, id, number, data] : given) {
-    const auto* known = std::ranges::find(kFrameNames, name, &FrameName::name);
-    if (known == kFrameNames.end()) refuse_value("inputs", name + " is no kind of input");
-    frames.push_back({known->kind, id, number, data});
-  }
-  return frames;
-}
 
 py::list from_frames(const sim::Frames& frames) {
   py::list outputs;
@@ -82,7 +76,8 @@ Launch make_launch(std::string supervisor, std::vector<std::vector<std::string>>
                    std::vector<std::string> hosts, std::string nameserver,
                    std::vector<std::string> shared, pid_t shared_by, std::vector<PythonFile> files,
                    const py::object& cpu_limit, PythonLog outline, PythonLog trace,
-                   std::int64_t trace_since, std::string data_folder, bool opens_loopback) {
+                   std::int64_t trace_since, std::string data_folder, bool opens_loopback,
+                   std::int64_t cores, std::optional<std::pair<int, int>> debugging) {
   if (commands.empty() || std::ranges::any_of(commands, &std::vector<std::string>::empty)) {
     refuse_value("commands", "a machine needs a command, and a command needs a word");
   }
@@ -100,7 +95,9 @@ Launch make_launch(std::string supervisor, std::vector<std::vector<std::string>>
                 {trace.first, trace.second},
                 Duration{trace_since},
                 std::move(data_folder),
-                opens_loopback};
+                opens_loopback,
+                cores,
+                debugging};
   for (auto& [path, contents, mode] : files)
     launch.files.push_back({std::move(path), std::move(contents), mode.value_or(0), !mode});
   return launch;
@@ -176,6 +173,16 @@ class SteppedMachine {
 
 }  // namespace
 
+sim::Frames to_frames(const std::vector<PythonFrame>& given) {
+  sim::Frames frames;
+  for (const auto& [name, id, number, data] : given) {
+    const auto* known = std::ranges::find(kFrameNames, name, &FrameName::name);
+    if (known == kFrameNames.end()) refuse_value("inputs", name + " is no kind of input");
+    frames.push_back({known->kind, id, number, data});
+  }
+  return frames;
+}
+
 void bind_programs(py::module_& module) {
   py::class_<Launch>(module, "Launch", "What a machine runs; see synchrodb.guests.traced.launch.")
       .def(py::init(&make_launch), py::arg("supervisor"), py::arg("commands"),
@@ -183,7 +190,8 @@ void bind_programs(py::module_& module) {
            py::arg("shared"), py::arg("shared_by"), py::arg("files"), py::arg("cpu_limit"),
            py::arg("outline") = PythonLog(), py::arg("trace") = PythonLog(),
            py::arg("trace_since") = 0, py::arg("data_folder") = "",
-           py::arg("opens_loopback") = false);
+           py::arg("opens_loopback") = false, py::arg("cores") = 1,
+           py::arg("debugging") = py::none());
   const py::class_<DiskLoan> disk(module, "Disk", "A simulated disk, for the lives of a Machine.");
   py::class_<sim::Boot, std::shared_ptr<sim::Boot>>(
       module, "Boot", "What a kernel keeps between the lives of a Machine, until it loses power.")

@@ -41,6 +41,8 @@ class Outcome(NamedTuple):
     call_log: CallLog
     #: Those that the run has used. Its events no longer show them.
     passwords: Passwords
+    #: As `Details.holds`.
+    holds: list[_core.FaultAction]
 
 
 class Play:
@@ -136,7 +138,7 @@ class Play:
         return Outcome(servers.completed(self._watchers.plan), recording,
                        finding._replace(cause=finding.cause.partition("\n")[0]), events,
                        hosts.has_supervised or servers.are_supervised, left, call_log,
-                       servers.passwords)
+                       servers.passwords, machines.holds.listed())
 
 
 def _denial(folder: RunFolder, denied: dict[str, str], ending: dict[str, Any]) -> str:

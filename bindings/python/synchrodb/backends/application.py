@@ -280,7 +280,8 @@ class _OnlyRedis(Exception):
 
 def _details(outcome: Outcome) -> Details:
     return Details(events=outcome.events, machine_events=outcome.left.machine_events,
-                   installed_files=outcome.left.installed_files, call_log=outcome.call_log)
+                   installed_files=outcome.left.installed_files, call_log=outcome.call_log,
+                   holds=outcome.holds)
 
 
 def _called(entry: Any) -> str:

@@ -221,7 +221,7 @@ class Backend:
 
     def suits(self, fault: str) -> bool:
         """Whether its nodes can have the fault of this name."""
-        return True
+        return rows_by_name()[fault]["family"] != "threads"
 
     def fault_kinds(self, plan: _core.Plan | None = None) -> dict[str, str]:
         """The faults that a test could try here, each with the kind by which summaries name it.

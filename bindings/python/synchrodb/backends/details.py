@@ -40,6 +40,8 @@ class Details:
     installed_files: Mapping[str, str] = field(default_factory=dict)
     #: The system calls of its programs, in outline. Only the process that made the run has this.
     call_log: CallLog | None = None
+    #: The random holds of threads that have struck, each as a fault of its own.
+    holds: Sequence[_core.FaultAction] = ()
     #: How many messages Maelstrom's nodes sent each other and their services.
     peer_messages: int = 0
     #: What all keys begin with, on real servers that had data already.

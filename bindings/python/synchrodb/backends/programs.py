@@ -376,7 +376,7 @@ class Programs(OnSystem):
         if verdict == "violation" and stage.phases is not None:
             events += [MachineEvent(time + stage.origin, node, "asked", str(process))
                        for (process, time), node in stage.phases.interpreter.asked_nodes.items()]
-        done.details = replace(done.details, call_log=call_log,
+        done.details = replace(done.details, call_log=call_log, holds=machines.holds.listed(),
                                machine_events=sorted(events, key=lambda event: event.time),
                                installed_files=servers.installed_files)
         return done

@@ -95,6 +95,8 @@ class _Current(threading.local):
     log: CallLog | None = None
     #: The time from which runs are traced; None: they are not.
     since: int | None = None
+    #: The descriptors of a debugging session and of gdb's connection.
+    debugging: tuple[int, int] | None = None
 
 
 _current = _Current()
@@ -113,6 +115,19 @@ def _setting(name: str, value: Any) -> Iterator[None]:
 def tracing(since: int = 0) -> contextlib.AbstractContextManager[None]:
     """Meanwhile, each `CallLog` of this thread gets a trace, from that many nanoseconds on."""
     return _setting("since", since)
+
+
+@contextlib.contextmanager
+def debugging(session: int, connection: int) -> Iterator[None]:
+    """Meanwhile, the supervisors of this thread's runs get these descriptors."""
+    copies = tuple(fcntl.fcntl(each, fcntl.F_DUPFD_CLOEXEC, _FIRST_FREE_DESCRIPTOR)
+                   for each in (session, connection))
+    try:
+        with _setting("debugging", copies):
+            yield
+    finally:
+        for each in copies:
+            os.close(each)
 
 
 def unlogged() -> contextlib.AbstractContextManager[None]:
@@ -172,10 +187,16 @@ class CallLog:
     def add_launch(self, description: Any) -> dict[str, Any]:
         """Returns the arguments of a `_core.Launch` whose machines write here."""
         self.launches.append(hash(description))
-        files: dict[str, Any] = {"outline": (self._file("outline"), MAX_OUTLINE_BYTES)}
+        files: dict[str, Any] = {"outline": (self._file("outline"), MAX_OUTLINE_BYTES),
+                                 "debugging": _current.debugging}
         if self._since is not None:
             files |= {"trace": (self._file("trace"), MAX_TRACE_BYTES), "trace_since": self._since}
         return files
+
+    def stops(self) -> Iterator[tuple[int, int, int, int]]:
+        """The outline: the time, the thread, the machine, and a call's number or minus a
+        signal's."""
+        return _STOP.iter_unpack(self.outline)
 
     def machine_name(self, number: int) -> str:
         """As the trace shows it."""

@@ -30,7 +30,7 @@ _ADVICE = (
     "cannot have them. Tests in real time, such as `test.on(cluster)`, need none of this.")
 
 
-def _supervisor() -> Path:
+def supervisor_path() -> Path:
     """It lies in an installed package, or in the build folder that has the package."""
     name = "synchrodb-supervisor"
     return own_program(name) or Path(_core.__file__).with_name("bin") / name
@@ -42,7 +42,7 @@ def launch(commands: Sequence[Sequence[Any]], *, environment: Mapping[str, str] 
            hosts: Mapping[str, str] = _NOTHING, nameserver: str = "",
            namespace_of: int = 0, shared: Sequence[str] = (),
            cpu_limit: float = 10.0, data_folder: str = "",
-           opens_loopback: bool = False) -> _core.Launch:
+           opens_loopback: bool = False, cores: int = 1) -> _core.Launch:
     """What a machine runs. Nothing of the tester's own environment reaches it.
 
     `files`: by path within `DISK`, the contents and the mode, or None to remove it. A folder's
@@ -55,6 +55,7 @@ def launch(commands: Sequence[Sequence[Any]], *, environment: Mapping[str, str] 
     `cpu_limit`: seconds that a thread may compute without a system call.
     `data_folder`: a path at which programs also find the folder `data` of the disk.
     `opens_loopback`: whether other machines reach what listens only at 127.0.0.1.
+    `cores`: how many its programs see.
 
     >>> launch([["echo", "a\\0b"]])
     Traceback (most recent call last):
@@ -72,7 +73,7 @@ def launch(commands: Sequence[Sequence[Any]], *, environment: Mapping[str, str] 
     logged = {} if log is None else log.add_launch(
         (repr((commands, variables, directory, hosts, cpu_limit)), *files.items()))
     return _core.Launch(
-        os.fsencode(_supervisor()),
+        os.fsencode(supervisor_path()),
         [[_encoded("commands", word) for word in command] for command in commands],
         [_encoded("environment", f"{name}={value}") for name, value in variables],
         _encoded("directory", directory),
@@ -80,7 +81,7 @@ def launch(commands: Sequence[Sequence[Any]], *, environment: Mapping[str, str] 
         [_encoded("shared", path) for path in shared], namespace_of,
         [(_encoded("files", path), file[0] if file else None, file[1] if file else None)
          for path, file in files.items()], cpu_limit, **logged,
-        data_folder=_encoded("data", data_folder), opens_loopback=opens_loopback)
+        data_folder=_encoded("data", data_folder), opens_loopback=opens_loopback, cores=cores)
 
 
 def _encoded(argument: str, word: Any) -> bytes:
@@ -101,8 +102,8 @@ def unavailable() -> str:
     if platform.machine() != "x86_64":
         return (f"{cannot}: that needs x86-64, and this is {platform.machine()}. Use real time, "
                 "such as `test.on(cluster)`.")
-    if not _supervisor().exists():
-        return f"{cannot}: {_supervisor()} is missing; `make build` builds it."
+    if not supervisor_path().exists():
+        return f"{cannot}: {supervisor_path()} is missing; `make build` builds it."
     problem = _try_a_program()
     return problem and f"{cannot}: {problem}. {_ADVICE}"
 

@@ -26,6 +26,9 @@ class GreenletLife:
         return self._child.receive(self._patience) or (
             [], None, {"kind": "silent", "seconds": _MAX_SILENCE})
 
+    def send_holds(self, inputs: list[tuple[str, int, int, bytes]]) -> None:
+        """Only the supervisor can hold a thread."""
+
     def inspect(self) -> dict[str, Any]:
         """Where its threads are `waiting`. It runs no more after this."""
         self._child.send(None)

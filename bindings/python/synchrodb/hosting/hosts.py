@@ -49,7 +49,7 @@ class Hosts(contextlib.ExitStack):
         self._zygotes: dict[int, Zygote] = {}
         self._disks: dict[Process, _core.Disk] = {}
         self._boots: dict[Process, _core.Boot] = collections.defaultdict(_core.Boot)
-        self._seed = plan.seed
+        self._seed, self._cores = plan.seed, plan.options.get("cores", 1)
         self._started = 0
         #: The numbers of the machines under the supervisor, by their names.
         self._supervised: dict[str, int] = {}
@@ -111,7 +111,7 @@ class Hosts(contextlib.ExitStack):
         elif data is not None:
             self._disks[process] = host.add_disk(process.client)
         launch = launch_of(process.entry, process.guest.cpu_limit, {"REDIS_URL": URL}, self.folder,
-                           data, self._addresses)
+                           data, self._addresses, self._cores)
         machine = SupervisedMachine(launch, seed, number, process.name, self.refusals,
                                     self.installed_files, self._disks.get(process),
                                     self._boots[process])

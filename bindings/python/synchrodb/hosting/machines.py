@@ -19,8 +19,10 @@ from ..display.passwords import Passwords, without_passwords
 from ..guests import endings, traced
 from ..guests.python.native.watch import SIMULATED_INBOX, report_in
 from ..nemesis.descriptions import describe_fault, parameter
+from ..nemesis.threads import AT, AT_RANDOM
 from ..traffic.event import Event
 from .arranging import PlayAgain, amended
+from .holds import Holds
 from .hosts import Hosts
 from .network import Network, Nodes
 from .processes import Process
@@ -45,7 +47,7 @@ class HostedMachines:
     def __init__(self, plan: _core.Plan, nodes: Nodes, identity: str, events: list[Event],
                  passwords: Passwords) -> None:
         self.plan, self.events, self.passwords = plan, events, passwords
-        self.hosts = Hosts(plan, identity)
+        self.hosts, self.holds = Hosts(plan, identity), Holds()
         self.network = Network(plan, nodes, events, passwords, self._on_dial)
         self.network.local[SIMULATED_INBOX] = self._take_report
         #: Hears of each connection from one process to a port of another.
@@ -113,6 +115,7 @@ class HostedMachines:
         for process in self._started:
             if process.life is not None and not self.plan.options.get("strike-first-boot"):
                 process.life.sync()
+        self.holds.origin = self.now
         self.host.begin_faults()
 
     def end_faults(self) -> None:
@@ -157,6 +160,7 @@ class HostedMachines:
             process.is_booting = process.role == "machine" or bool(
                 self.plan.machines[process.index].ports)
             process.life = self.hosts.start(process, self.host)
+            process.life.send_holds(self.holds.at_start(process.name))
         news, process.news = process.news, []
         for each in news:
             self.network.delivered(process, *each)
@@ -168,6 +172,8 @@ class HostedMachines:
                 self._on_failure(process, facts[0])
             elif kind == "print":
                 self._on_print(process, *facts)
+            elif kind == "held":
+                self._on_held(process, *facts)
             elif kind == "denied":
                 self.denied.setdefault(facts[0], endings.Sources(process.guest).cited(facts[1]))
             else:
@@ -181,6 +187,13 @@ class HostedMachines:
         if not process.is_agent:
             self.events.append(Event("output", self.now, text, process.name, *place))
             self.events[-1].routine = process.is_booting
+
+    def _on_held(self, process: Process, serial: int, site: str) -> None:
+        hold = self.holds.note(self.now, process.name, serial, site)
+        self.host.count_hit(hold.fault.fault)
+        if hold.fault.fault == AT:
+            self.events.append(Event("fault", self.now, f"in {process.name}, {self.holds.words(hold)}",
+                                     process.name, planned=(AT, hold.fault.at)))
 
     def _take_report(self, process: Process, _: int) -> Callable[[bytes], None]:
         """Serves a connection on which a process under the supervisor reports a failure."""
@@ -247,6 +260,8 @@ class HostedMachines:
         """Carries out a fault of processes among the plan's machines. False: it is another."""
         if action.fault.startswith("app-"):
             victims = [parameter(action, "process")]
+        if action.fault in (AT, AT_RANDOM):
+            return self._change_holds(serial, action, begins, victims)
         if not victims or action.fault not in (*_PAUSES, *_CLOCKS, *_ENDINGS):
             return False
         for process in (self.processes[index] for index in victims):
@@ -257,6 +272,16 @@ class HostedMachines:
             elif self._hit(process, serial, action):
                 self.host.count_hit(action.fault)
         return action.fault != "power-outage"
+
+    def _change_holds(self, serial: int, action: _core.FaultAction, begins: bool,
+                      victims: list[int]) -> bool:
+        for process in (self.processes[index] for index in victims):
+            inputs = self.holds.change(process.name, serial, action, begins)
+            if process.life is not None:
+                process.life.send_holds(inputs)
+            if begins and action.fault == AT_RANDOM:
+                self._note_fault(describe_fault(action, process=process.name), process, action)
+        return bool(victims)
 
     def _hit(self, process: Process, serial: int, action: _core.FaultAction) -> bool:
         if action.fault in _ENDINGS and action.fault != "app-kill" and process.life is None:

@@ -45,6 +45,9 @@ class Life(Protocol):
     def step(self, now: int, clock_offset: int, news: list[News]) -> Step:
         """Lets it run until all its threads wait."""
 
+    def send_holds(self, inputs: list[tuple[str, int, int, bytes]]) -> None:
+        """Tells it of faults that hold threads. They go with its next step, and cause none."""
+
     def inspect(self) -> dict[str, Any]:
         """Where its threads are `waiting`. It runs no more after this."""
 

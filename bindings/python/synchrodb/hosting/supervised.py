@@ -18,7 +18,7 @@ from ..guests.programs import Program, packed
 from ..guests.python import supervised
 from ..guests.python.native import watch
 from ..guests.run_folder import RunFolder
-from ..guests.supervised_machine import SupervisedMachine
+from ..guests.supervised_machine import Message, SupervisedMachine
 from ..traffic.event import EPOCH_NS
 from .name_server import NAME_SERVER, NameServer
 from .processes import DataFolder, Files, News, Step, packed_datagram, unpacked_datagram
@@ -44,7 +44,7 @@ def environment_passed_on() -> dict[str, str]:
 
 def launch_of(entry: Any, cpu_limit: float, variables: Mapping[str, str],
               folder: RunFolder | None = None, data: DataFolder | None = None,
-              hosts: Mapping[str, str] | None = None) -> _core.Launch:
+              hosts: Mapping[str, str] | None = None, cores: int = 1) -> _core.Launch:
     """How an entry starts: a command as it is, and Python code in this interpreter. `hosts`: the
     addresses of other machines, by their names."""
     environment = {**environment_passed_on(), **variables, "PYTHONUNBUFFERED": "1"}
@@ -64,7 +64,7 @@ def launch_of(entry: Any, cpu_limit: float, variables: Mapping[str, str],
                          nameserver=NAME_SERVER[0], cpu_limit=cpu_limit, hosts=hosts or {},
                          namespace_of=shared.holder if shared else 0,
                          shared=shared.private if shared else (),
-                         data_folder=data.path if data else "", opens_loopback=True)
+                         data_folder=data.path if data else "", opens_loopback=True, cores=cores)
 
 
 class SupervisedLife:
@@ -96,6 +96,10 @@ class SupervisedLife:
         while self._ending is None and (output := next(outputs, None)) is not None:
             self._on_output(*output)
         return self._actions, self.busy_until if self._machine.inputs else deadline, self._ending
+
+    def send_holds(self, inputs: list[Message]) -> None:
+        """Tells it of faults that hold threads. They go with its next step, and cause none."""
+        self._machine.inputs += inputs
 
     def inspect(self) -> dict[str, Any]:
         """Nobody sees where its threads wait, nor whether they wait for a signal."""
@@ -136,6 +140,8 @@ class SupervisedLife:
             for stream in (1, 2):
                 self._on_text(stream, b"\n")
             self._ending = self._ending_of(number)
+        elif kind == "held":
+            self._actions.append((kind, subject, os.fsdecode(data)))
         elif kind == "gave-up":
             self._ending = {"kind": "gave-up", "why": data.decode(errors="replace")}
         elif kind == "listen":

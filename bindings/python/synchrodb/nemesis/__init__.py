@@ -59,6 +59,7 @@ from .processes import (copied_folder, crash, memory_limit, pause, power_outage,
 from .schedule import Schedule
 from .storage import DISKS, disk, disks
 from .swarms import Swarm, buggify, knobs, swarm
+from .threads import holds
 
 __all__ = [
     "DISKS", "Fault", "Injection", "MESSAGE_TYPES", "MOMENTARY", "Nature", "Nemesis",
@@ -70,5 +71,5 @@ __all__ = [
     "snapshot", "swarm", "transfer_leadership", "violate_clock_bound", "wipe",
     "wipe_under_old_name", "roll_back_disk", "connection_reset", "connection_stall",
     "unmounted_disk", "app_clock", "app_kill", "app_pause", "app_swarm", "aim", "power_outage",
-    "latencies", "copied_folder", "action", "first_boot",
+    "latencies", "copied_folder", "action", "first_boot", "holds",
 ]

@@ -187,6 +187,8 @@ def fault(name: str, *, every: Seconds | None = None, at: Moments | None = None,
         refuse("name", f"unknown fault {name!r}{nearest(name, table)}")
     if name == "operator-action":
         refuse("name", f"{name} needs the name of an action: use nemesis.action(…)")
+    if name == "hold-at":
+        refuse("name", f"{name} needs an instruction, which shrinking finds: use nemesis.holds()")
     if name in ("buggify", "knobs"):
         refuse("name", f"{name} is not a timed fault: use nemesis.{name}()")
     for argument, value in zip(_WHEN, (every, at, random, lasting, targets), strict=True):

@@ -17,6 +17,7 @@ from .arguments import refuse
 from .base import Injection, Setting
 from .faults import MOMENTARY, rows_by_name
 from .operators import ACTION, drawn_actions
+from .threads import AT_RANDOM, CORES, drawn_holds
 
 #: After these, a server that refuses to run is right to do so.
 DAMAGING = ("bit-rot", "misdirected-write", "lying-sync", "sync-failure", "disk-error", "disk-full")
@@ -117,7 +118,8 @@ def swarm_for_programs(families: Sequence[str], beyond_budget: bool, setting: Se
     permitted = _permitted(families, beyond_budget, setting)
     acts = bool(setting.layout.actions) and (not families or ACTION in faults_named(families))
     knobs = setting.layout.knobs if not families or "knobs" in faults_named(families) else ()
-    if families and not (permitted or acts or knobs) and tuple(families) != ("none",):
+    holds = bool(families) and "all" not in families and AT_RANDOM in faults_named(families)
+    if families and not (permitted or acts or knobs or holds) and tuple(families) != ("none",):
         refuse("nemesis", f"no fault of {', '.join(families)} can strike this system")
     faults = _outages(_some([name for name in permitted if name in _OUTAGES], rng), setting, rng)
     background = _some([name for name in permitted if name in _BACKGROUND], rng)
@@ -137,7 +139,11 @@ def swarm_for_programs(families: Sequence[str], beyond_budget: bool, setting: Se
                if rng.random() < 0.5]
     stops_clock = any(action.fault == "pause-clock-stopped" for action in faults)
     has_clients = any(each.role == "client" for each in setting.layout.machines)
-    options = {"burst": _LONG_BURST} if has_clients and not families and rng.random() < 0.5 else {}
+    options = {"burst": _LONG_BURST} if has_clients and (
+        holds or not families) and rng.random() < 0.5 else {}
+    if holds:
+        faults.append(drawn_holds(setting.until, rng, nodes=range(setting.nodes)))
+        options |= CORES
     return Injection(faults, options=options, beyond_budget=beyond_budget or stops_clock)
 
 

@@ -95,9 +95,10 @@ def swarm(*families: str, beyond_budget: bool = False) -> Nemesis:
     >>> swarm("network", "process")
     Swarm(families=('network', 'process'), beyond_budget=False, code_only=False)
     """
-    # Only a system has an operator's actions, so the store's shape would refuse their word.
+    # Only programs have an operator's actions and holds, so the store's shape would refuse these.
     words = _core.fault_words(families)
-    _core.PlanShape(faults=[word for word in words if not word.startswith("operator")])
+    _core.PlanShape(faults=[word for word in words
+                            if not word.startswith(("operator", "threads", "hold"))])
     return Swarm(words, beyond_budget)
 
 

@@ -11,6 +11,7 @@
 
 from __future__ import annotations
 
+import itertools
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
@@ -18,6 +19,7 @@ from typing import Any, Generic
 
 from .. import _core
 from ..generators.planned import with_operations
+from ..nemesis.threads import AT, AT_RANDOM
 from ..records.record import R, RunRecord, repeatable_plan
 from ..verdict import Finding
 from .explaining import explain
@@ -26,6 +28,7 @@ from .explaining import explain
 _SHORTEST = 2
 #: A partition that draws its sides cuts off a given node of three in one run of three.
 _NOISES = 6
+_FEW_HOLDS, _LONG_HOLD = 12, {"hold-us": 500_000}
 
 
 @dataclass
@@ -109,22 +112,25 @@ def shrink(run: R, *, max_runs: int = 2_000, operations: bool = True,
     if slow:  # a shorter run makes every later attempt cheaper
         start = next((plan for plan in _beginnings(start)
                       if attempt(plan).violated == run.violated), start)
+    start = _listing_holds(run, start)
     progress = _show_progress if shows else on_progress
     try:
         told = _core.shrink(start, attempt, max_runs, progress)
-        alone = _each_fault_stretched(told["plan"]) if slow and told["complete"] else ()
+        alone = itertools.chain(
+            _each_hold_lengthened(told["plan"]),
+            _each_fault_stretched(told["plan"]) if slow and told["complete"] else ())
         single = next((plan for plan in alone if attempt(plan, plan).violated == run.violated),
                       None)
-        if single is not None and told["runs"] < max_runs:
+        if single is not None:
             told = _joined(told, _core.shrink(single, lambda plan: attempt(plan, single),
-                                              max_runs - told["runs"], progress))
+                                              max(max_runs - told["runs"], 1), progress))
     finally:
         if shows:
             print("\r\x1b[K", end="", file=sys.stderr, flush=True)
     path = [(what, runs, _size(size, run)) for what, runs, size in told["path"]]
     before = _size(told["before"], run)
-    if start.time != first.time:
-        path.insert(0, ("time", 0, before))
+    if (start.time, len(start.faults)) != (first.time, len(first.faults)):
+        path.insert(0, ("time" if start.time != first.time else "holds", 0, before))
         before = {**before, "faults": len(first.faults), "time": first.time}
     return Shrunk(again(run, told["plan"]), told["property"], told["runs"], told["complete"],
                   before, path[-1][2] if path else before, path)
@@ -169,6 +175,16 @@ def _each_fault_stretched(plan: _core.Plan) -> Iterator[_core.Plan]:
                                noise_key=plan.noise_key ^ noise)
 
 
+def _each_hold_lengthened(plan: _core.Plan) -> Iterator[_core.Plan]:
+    """Plans with one long hold in place of a few. The others may be needed only to bring a second
+    thread to the same place in time."""
+    holds = [action for action in plan.faults if action.fault == AT]
+    for hold in reversed(holds) if 1 < len(holds) <= _FEW_HOLDS else ():
+        yield plan.replace(faults=[hold.replace(parameters=_LONG_HOLD) if action == hold else action
+                                   for action in plan.faults
+                                   if action == hold or action.fault != AT])
+
+
 def _joined(first: dict[str, Any], second: dict[str, Any]) -> dict[str, Any]:
     """Two results of `_core.shrink`, one after the other, as one."""
     later = [("faults", 0, second["before"]), *second["path"]]
@@ -196,6 +212,18 @@ def _listing_operations(run: RunRecord) -> _core.Plan:
         return plan
     same = (listed.violated, _raised_at(listed)) == (run.violated, _raised_at(run))
     return repeatable_plan(listed) if same else plan
+
+
+def _listing_holds(run: RunRecord, plan: _core.Plan) -> _core.Plan:
+    """The plan with the holds that have struck in place of the random ones, if that fails in the
+    same way; else as it is."""
+    others = [action for action in plan.faults if action.fault != AT_RANDOM]
+    if len(others) == len(plan.faults):
+        return plan
+    holds = again(run, plan).details.holds
+    listed = plan.replace(faults=sorted([*others, *holds], key=lambda action: action.at))
+    made = again(run, listed)
+    return listed if (made.violated, _raised_at(made)) == (run.violated, _raised_at(run)) else plan
 
 
 def _raised_at(run: RunRecord) -> list[str]:

@@ -24,8 +24,8 @@ _MAX_SEEN_BYTES = 1 << 20
 class Launcher:
     """Calls the cluster's `prepare`, `command` and `environment` in the tester."""
 
-    def __init__(self, cluster: Cluster, staging: Staging) -> None:
-        self._cluster, self._staging = cluster, staging
+    def __init__(self, cluster: Cluster, staging: Staging, cores: int) -> None:
+        self._cluster, self._staging, self._cores = cluster, staging, cores
         #: The nodes whose disks hold something.
         self._started: set[int] = set()
         self._digests: dict[int, str] = {}
@@ -60,7 +60,7 @@ class Launcher:
                 files = {each: file for each, file in files.items()
                          if not each.startswith(f"{path}/")}
             files[path] = change
-        return self._launch(node, words, environment, files)
+        return self._launch(node, words, environment, files, self._cores)
 
     def _prepared_files(self, node: Any, is_founder: bool) -> Files:
         commands = self._cluster.preparing_commands(node)
@@ -86,9 +86,9 @@ class Launcher:
         return {name: self._staging.translated(value) for name, value in environment.items()}
 
     def _launch(self, node: Any, commands: list[list[str]], environment: Mapping[str, str],
-                files: Mapping[str, Any]) -> _core.Launch:
+                files: Mapping[str, Any], cores: int = 1) -> _core.Launch:
         return traced.launch(commands, directory=self._staging.translated(node.folder),
-                             cpu_limit=self._cluster.cpu_limit,
+                             cpu_limit=self._cluster.cpu_limit, cores=cores,
                              environment=self._variables(environment), files=files)
 
 

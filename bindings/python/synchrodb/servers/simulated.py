@@ -23,6 +23,7 @@ from ..hosting.tape import decoded
 from ..hosting.views import MachineView
 from ..nemesis.descriptions import describe_fault
 from ..nemesis.programs import DAMAGING
+from ..nemesis.threads import AT
 from ..verdict import Finding, unknown
 from .base import Cluster
 from .errors import last_words, whole_logs
@@ -127,7 +128,7 @@ class SimulatedServers:
 
         with contextlib.closing(Staging(traced.DISK)) as staging:
             self.cluster.move_to_machines(staging.folder, self._machines)
-            self._launcher = Launcher(self.cluster, staging)
+            self._launcher = Launcher(self.cluster, staging, self._plan.options.get("cores", 1))
             try:
                 return _core.run_application(self._plan, step_and_finish, programs=self._launch,
                                              spares=len(self.cluster.spares), **record)
@@ -140,6 +141,8 @@ class SimulatedServers:
 
     def _launch(self, index: int) -> _core.Launch:
         self.version += 1
+        if inputs := self._hosted.holds.at_start(index):
+            self._host.send_holds(index, inputs)
         return self._launcher.launch(self._nodes[index + 1], self._host)
 
     def _explained(self, error: _core.Error) -> ClusterError:
@@ -162,6 +165,8 @@ class SimulatedServers:
 
     def step(self, host: _core.ApplicationHost, now: int, faults: Iterable[FaultChange]) -> None:
         """Takes the host's news of the nodes."""
+        if self._host is None:
+            host.watch_holds(self._send_holds)
         self._host, self._now, version = host, now, self.version
         faults = list(faults)
         for serial, action, begins, victims in faults:
@@ -390,6 +395,8 @@ class SimulatedServers:
     def _on_program_event(self, event: MachineEvent) -> None:
         if event.kind == "output":
             self._machines[event.node].add_output(event)
+        elif event.kind == "held":
+            self._on_held(event)
         elif event.kind == "refused":
             if what := self.refusals.add_report(event.text, event.node):
                 self._events.append(event._replace(text=what))
@@ -399,6 +406,19 @@ class SimulatedServers:
                 self._losses.append(event)
         else:
             self._on_change_of_life(event)
+
+    def _send_holds(self, serial: int, action: _core.FaultAction, begins: bool) -> None:
+        for index in action.nodes:
+            self._host.send_holds(index, self._hosted.holds.change(index, serial, action, begins))
+
+    def _on_held(self, event: MachineEvent) -> None:
+        serial, _, site = event.text.partition(" ")
+        holds = self._hosted.holds
+        hold = holds.note(event.time, event.node - 1, int(serial), site)
+        self._host.count_hit(hold.fault.fault)
+        if hold.fault.fault == AT:
+            self._active.pop(int(serial), None)
+            self._events.append(event._replace(kind="fault", text=holds.words(hold)))
 
     def _on_change_of_life(self, event: MachineEvent) -> None:
         if event.kind == "started":

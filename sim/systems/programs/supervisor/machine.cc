@@ -81,6 +81,12 @@ Description::Description(const Frames& frames) {
       case Frame::Kind::kCommand:
         commands.push_back(split_words(frame.data));
         break;
+      case Frame::Kind::kCores:
+        sandbox.cores = static_cast<int>(frame.number);
+        break;
+      case Frame::Kind::kDebug:
+        debugging = {static_cast<int>(frame.id), static_cast<int>(frame.number)};
+        break;
       case Frame::Kind::kOutline:
         call_log.outline = {static_cast<int>(frame.id), frame.number};
         break;
@@ -97,6 +103,7 @@ Description::Description(const Frames& frames) {
 Machine::Machine(const Description& description)
     : sandbox(enter_sandbox(description.sandbox)),
       boot_id(description.boot),
+      cores(description.sandbox.cores),
       entropy(description.seed),
       calls(description.call_log, description.sandbox.number, clock),
       tracer(description.cpu_limit, calls),

@@ -24,6 +24,12 @@ struct Description {
   Nanoseconds cpu_limit = 0;
   bool opens_loopback = false;
   CallLogOptions call_log;
+  // Inherited descriptors.
+  struct Debugging {
+    int session;
+    int connection;
+  };
+  std::optional<Debugging> debugging;
   std::optional<Disk::FileId> first_unused_file;
   std::vector<std::string> environment;
   std::vector<std::vector<std::string>> commands;
@@ -50,6 +56,7 @@ struct Machine {
   Clock clock;
   Nanoseconds booted = 0;  // the time of day at which this life began
   std::uint64_t boot_id;
+  int cores;  // that programs see, although their threads take turns
   Random entropy;
   CallLog calls;
   Tracer tracer;

@@ -1,11 +1,16 @@
 // synchrodb-supervisor: one life of one simulated machine. The simulator starts it, with a channel
 // on descriptor 3 (sim/systems/programs/frames.h), and ends it by closing that.
+//
+// `synchrodb-supervisor --go-symbols FILE [ADDRESS]` prints GoTable::write_symbols() instead, after
+// a comment with the address of the section.
 #include <sys/resource.h>
 #include <sys/wait.h>
 
 #include <csignal>
 #include <cstdio>
+#include <iostream>
 
+#include "sim/systems/programs/supervisor/code/go_table.h"
 #include "sim/systems/programs/supervisor/scheduler.h"
 
 namespace synchrodb::supervisor {
@@ -38,6 +43,7 @@ void supervise(Machine& machine, const Description& description, Frames first_tu
       sim::send_turn(sim::kChannelDescriptor, machine.outbox);
       machine.outbox.clear();
     }
+    scheduler.end();
   } catch (const Abandoned&) {  // NOLINT(bugprone-empty-catch): nobody is left to tell.
   } catch (const GaveUp& reason) {
     machine.calls.flush();
@@ -48,6 +54,22 @@ void supervise(Machine& machine, const Description& description, Frames first_tu
     give_up({}, std::string("the supervisor failed: ") + failure.what());
   }
   kill_programs();
+}
+
+int print_go_symbols(const std::vector<std::string>& words) {
+  try {
+    const ElfFile file(words.at(2));
+    const GoTable table(file);
+    if (table.size() == 0) return 1;
+    std::ios::sync_with_stdio(false);
+    std::cout << "# " << std::hex << file.text().begin << std::dec << '\n';
+    table.write_symbols(std::cout, words.size() > 3
+                                       ? std::optional(std::stoul(words[3], nullptr, 0))
+                                       : std::nullopt);
+    return 0;
+  } catch (const std::logic_error&) {
+    return 1;
+  }
 }
 
 int run() {
@@ -77,6 +99,9 @@ int run() {
 }  // namespace
 }  // namespace synchrodb::supervisor
 
-int main() {
+int main(int count, char** arguments) {
+  const std::vector<std::string> words(arguments, arguments + count);
+  if (count > 1 && words[1] == "--go-symbols")
+    return synchrodb::supervisor::print_go_symbols(words);
   return synchrodb::supervisor::run();
 }

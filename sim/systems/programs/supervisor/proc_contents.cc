@@ -10,6 +10,7 @@
 
 #include "sim/systems/programs/supervisor/machine.h"
 #include "sim/systems/programs/supervisor/proc_files.h"
+#include "sim/systems/programs/supervisor/sys_files.h"
 
 namespace synchrodb::supervisor {
 namespace {
@@ -61,12 +62,27 @@ std::string uuid_of(std::uint64_t random) {
                      digits.substr(13, 3), digits.substr(17, 3), digits.substr(20));
 }
 
+std::string processors(Machine& machine) {
+  std::string text;
+  for (int i = 0; i < machine.cores; ++i) {
+    text += std::format(
+        "processor\t: {0}\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\nphysical id\t: 0\n"
+        "siblings\t: {1}\ncore id\t\t: {0}\ncpu cores\t: {1}\n\n",
+        i, machine.cores);
+  }
+  return text;
+}
+
 // Computing takes no virtual time, so the processor is idle.
 std::string machine_statistics(Machine& machine) {
+  const Nanoseconds idle = machine.clock.now() / kTickOfProc;
+  std::string cores;
+  for (int i = 0; i < machine.cores; ++i)
+    cores += std::format("cpu{} 0 0 0 {} 0 0 0 0 0 0\n", i, idle);
   return std::format(
-      "cpu  0 0 0 {0} 0 0 0 0 0 0\ncpu0 0 0 0 {0} 0 0 0 0 0 0\nintr 0\nctxt 0\nbtime {1}\n"
-      "processes {2}\nprocs_running 1\nprocs_blocked 0\nsoftirq 0\n",
-      machine.clock.now() / kTickOfProc, machine.clock.wall_offset() / kSecond,
+      "cpu  0 0 0 {} 0 0 0 0 0 0\n{}intr 0\nctxt 0\nbtime {}\n"
+      "processes {}\nprocs_running 1\nprocs_blocked 0\nsoftirq 0\n",
+      idle * machine.cores, cores, machine.clock.wall_offset() / kSecond,
       machine.processes.all().size());
 }
 
@@ -182,10 +198,11 @@ std::string process_status(Machine& machine, pid_t id, const std::string& folder
     const char state = state_of(machine.processes.find_thread(id), words_of(line).at(1)[0]);
     text += std::format("State:\t{} ({})\n", state, kStates.at(state));
   }
-  return text +
-         "VmSize:\t32768 kB\nVmHWM:\t32768 kB\nVmRSS:\t32768 kB\nCpus_allowed:\t1\n"
-         "Cpus_allowed_list:\t0\nMems_allowed:\t1\nMems_allowed_list:\t0\n"
-         "voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n";
+  return text + std::format(
+                    "VmSize:\t32768 kB\nVmHWM:\t32768 kB\nVmRSS:\t32768 kB\nCpus_allowed:\t{:x}\n"
+                    "Cpus_allowed_list:\t{}\nMems_allowed:\t1\nMems_allowed_list:\t0\n"
+                    "voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n",
+                    mask_of_cores(machine.cores), list_of_cores(machine.cores));
 }
 
 std::string memory_map(Machine& /*machine*/, pid_t /*thread*/, const std::string& /*folder*/) {
@@ -197,9 +214,6 @@ std::string memory_map(Machine& /*machine*/, pid_t /*thread*/, const std::string
 
 const std::map<std::string, std::string, std::less<>>& constant_proc_files() {
   static const std::map<std::string, std::string, std::less<>> kFiles{
-      {"cpuinfo",
-       "processor\t: 0\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\nphysical id\t: 0\n"
-       "siblings\t: 1\ncore id\t\t: 0\ncpu cores\t: 1\n\n"},
       {"diskstats", ""},
       {"filesystems", "nodev\tproc\nnodev\tsysfs\nnodev\ttmpfs\nnodev\tdevpts\n\text4\n"},
       {"loadavg", "0.00 0.00 0.00 1/1 1\n"},
@@ -235,6 +249,7 @@ const std::map<std::string, std::string, std::less<>>& constant_proc_files() {
 
 const std::map<std::string, MachineFile, std::less<>>& files_of_machine() {
   static const std::map<std::string, MachineFile, std::less<>> kFiles{
+      {"cpuinfo", processors},
       {"mounts", mounts},
       {"net/tcp", internet_sockets<AF_INET, false>},
       {"net/tcp6", internet_sockets<AF_INET6, false>},

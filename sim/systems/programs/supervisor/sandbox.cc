@@ -329,7 +329,7 @@ Sandbox enter_sandbox(const SandboxOptions& options) {
   mount_devices();
   mount_empty("/run", "size=256m,mode=755");
   mount_empty(disk, "size=2g,mode=755");
-  write_sys_files();
+  write_sys_files(options.cores);
   fs::create_directory("/proc");
   must(::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, "subset=pid"),
        "mount /proc");

@@ -17,6 +17,7 @@ namespace synchrodb::supervisor {
 struct SandboxOptions {
   std::uint32_t number = 0;  // of the machine
   std::uint64_t life = 0;
+  int cores = 1;
   std::string hosts;       // more lines for /etc/hosts
   std::string nameserver;  // empty: none
   std::string directory;

@@ -35,7 +35,13 @@ Scheduler::Scheduler(Machine& machine, Description description)
     : machine_(machine),
       description_(std::move(description)),
       streams_(machine.outbox),
-      choices_(hash_mix(description_.seed, 1)) {}
+      choices_(hash_mix(description_.seed, 1)),
+      holds_(machine, hash_mix(description_.seed, 2)),
+      debugger_(Debugger::of(machine, description_)) {}
+
+void Scheduler::end() {
+  if (debugger_) debugger_->on_end();
+}
 
 void Scheduler::take_turn(const Frames& frames) {
   const Frame& last = frames.back();
@@ -52,6 +58,7 @@ void Scheduler::take_turn(const Frames& frames) {
     if (!std::exchange(started_, true)) start_commands();
     machine_.network.tcp.begin_turn();
     for (const Frame& frame : frames) receive(frame);
+    holds_.set_breakpoints();
     next = run_slice();
     machine_.calls.flush();
   }
@@ -84,6 +91,8 @@ void Scheduler::receive(const Frame& frame) {
     machine_.disk.on_done(frame);
   } else if (frame.is_of_network()) {
     machine_.network.receive(frame);
+  } else if (frame.is_of_holds()) {
+    holds_.receive(frame);
   } else if (frame.kind == Frame::Kind::kClosedPort) {
     machine_.network.table.add_closed_port(frame);
   } else if (frame.kind == Frame::Kind::kSignal) {
@@ -173,11 +182,22 @@ Stop Scheduler::resume(Thread& thread) {
   const Nanoseconds began = clock.now();
   clock.set_cpu_times(thread.cpu_time, thread.process().cpu_time);
   thread.noticed_signals = 0;
-  const Stop stop = machine_.tracer.resume(thread);
+  const Stop stop = run_to_stop(thread);
   const Nanoseconds used = clock.now() - began + kCostOfStop;
   thread.cpu_time += used;
   thread.process().cpu_time += used;
   return stop;
+}
+
+Stop Scheduler::run_to_stop(Thread& thread) {
+  holds_.release(thread);
+  for (;;) {
+    const Stop stop = debugger_ ? debugger_->resume(thread) : machine_.tracer.resume(thread);
+    if (stop.kind != Stop::Kind::kBreakpoint) return stop;
+    const Holds::Outcome outcome = holds_.on_breakpoint(thread);
+    if (outcome == Holds::Outcome::kProgramsOwn) return stop;
+    if (outcome == Holds::Outcome::kHeld) return {Stop::Kind::kHeld};
+  }
 }
 
 bool Scheduler::finish_call(Thread& thread) {
@@ -226,17 +246,24 @@ bool Scheduler::on_stop(Thread& thread, Stop stop) {
       if (!is_poll(thread.number())) thread.empty_polls = 0;
       return true;
     case Stop::Kind::kSignal:
+    case Stop::Kind::kBreakpoint:
       on_signal(thread, stop.value);
       return true;
     case Stop::Kind::kExec:
       machine_.calls.on_exec(thread);
       machine_.processes.on_exec(thread);
+      holds_.on_exec(thread.process().id);
       prepare_image(machine_.tracer, thread, machine_.entropy);
       return true;
     case Stop::Kind::kClone:
     case Stop::Kind::kVfork:
       machine_.calls.on_return(thread, stop.value);
       machine_.processes.on_clone(thread, stop.value, stop.kind == Stop::Kind::kVfork);
+      if (machine_.processes.find(stop.value) != nullptr)
+        holds_.on_fork(thread.process().id, stop.value);
+      break;
+    case Stop::Kind::kStep:
+    case Stop::Kind::kHeld:
       break;
     case Stop::Kind::kSpin:
       on_spin(thread);

@@ -1,6 +1,8 @@
 // Runs a machine for the simulator's turns: one thread at a time, chosen by the seed at its stops.
 #pragma once
 
+#include "sim/systems/programs/supervisor/debugger/debugger.h"
+#include "sim/systems/programs/supervisor/holds.h"
 #include "sim/systems/programs/supervisor/machine.h"
 #include "sim/systems/programs/supervisor/streams.h"
 
@@ -13,6 +15,8 @@ class Scheduler {
 
   // Takes a turn of the simulator, and leaves the answer in the machine's outbox. Throws GaveUp.
   void take_turn(const Frames& frames);
+  // After the last turn.
+  void end();
 
  private:
   void receive(const Frame& frame);
@@ -25,6 +29,7 @@ class Scheduler {
   Thread* choose_thread(Nanoseconds& next);
   void run(Thread& thread);
   Stop resume(Thread& thread);
+  Stop run_to_stop(Thread& thread);
   // False: the thread is gone, or must not go on at once.
   bool finish_call(Thread& thread);
   bool on_stop(Thread& thread, Stop stop);
@@ -36,6 +41,8 @@ class Scheduler {
   Description description_;
   StandardStreams streams_;
   Random choices_;
+  Holds holds_;
+  std::optional<Debugger> debugger_;
   bool started_ = false;
   // Covers which thread has stopped where and when, in the whole run.
   std::uint64_t digest_ = 0;

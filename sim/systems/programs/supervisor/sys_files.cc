@@ -2,6 +2,7 @@
 
 #include <array>
 #include <filesystem>
+#include <format>
 #include <initializer_list>
 
 #include "sim/systems/programs/supervisor/threads/system.h"
@@ -15,34 +16,43 @@ void write_folder(const std::string& path,
   for (const auto& [name, line] : files) write_file("/sys/" + path + "/" + name, line + "\n");
 }
 
-void write_processor() {
-  const std::string cpu = "devices/system/cpu";
-  write_folder(cpu, {{"possible", "0"}, {"present", "0"}, {"online", "0"}, {"kernel_max", "0"}});
-  write_folder(cpu + "/cpu0/topology", {{"core_id", "0"},
-                                        {"physical_package_id", "0"},
-                                        {"core_cpus_list", "0"},
-                                        {"core_siblings_list", "0"},
-                                        {"thread_siblings_list", "0"}});
+void write_core(int number, int cores) {
+  const std::string own = std::to_string(number);
+  const std::string folder = "devices/system/cpu/cpu" + own;
+  write_folder(folder + "/topology", {{"core_id", own},
+                                      {"physical_package_id", "0"},
+                                      {"core_cpus_list", own},
+                                      {"core_siblings_list", list_of_cores(cores)},
+                                      {"thread_siblings_list", own}});
   constexpr std::array<std::array<const char*, 3>, 4> kCaches{{{"1", "Data", "32K"},
                                                                {"1", "Instruction", "32K"},
                                                                {"2", "Unified", "1024K"},
                                                                {"3", "Unified", "8192K"}}};
   for (int index = 0; const auto& [level, type, size] : kCaches) {
-    write_folder(cpu + "/cpu0/cache/index" + std::to_string(index++),
-                 {{"level", level},
-                  {"type", type},
-                  {"size", size},
-                  {"coherency_line_size", "64"},
-                  {"shared_cpu_list", "0"}});
+    write_folder(folder + "/cache/index" + std::to_string(index++), {{"level", level},
+                                                                     {"type", type},
+                                                                     {"size", size},
+                                                                     {"coherency_line_size", "64"},
+                                                                     {"shared_cpu_list", own}});
   }
 }
 
 }  // namespace
 
-void write_sys_files() {
-  write_processor();
+std::string list_of_cores(int cores) {
+  return cores == 1 ? "0" : std::format("0-{}", cores - 1);
+}
+
+void write_sys_files(int cores) {
+  const std::string all = list_of_cores(cores);
+  write_folder("devices/system/cpu", {{"possible", all},
+                                      {"present", all},
+                                      {"online", all},
+                                      {"kernel_max", std::to_string(cores - 1)}});
+  for (int number = 0; number < cores; ++number) write_core(number, cores);
   write_folder("devices/system/node", {{"possible", "0"}, {"online", "0"}});
-  write_folder("devices/system/node/node0", {{"cpulist", "0"}, {"cpumap", "1"}});
+  write_folder("devices/system/node/node0",
+               {{"cpulist", all}, {"cpumap", std::format("{:x}", mask_of_cores(cores))}});
   write_folder("kernel/mm/transparent_hugepage", {{"enabled", "always madvise [never]"},
                                                   {"defrag", "always defer madvise [never]"},
                                                   {"hpage_pmd_size", "2097152"}});

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/format.h"
+#include "sim/core/plan/planned_machines.h"
 #include "sim/systems/synchrodb/plan/buggify_sites.h"
 #include "sim/systems/synchrodb/plan/defect_table.h"
 #include "sim/systems/synchrodb/plan/engine_options.h"
@@ -63,7 +64,12 @@ class StoreRules final : public SystemRules {
   Result<> check_size(const Plan& plan) const override { return check_copies(plan); }
   Result<> check_fault(const std::string& field, const FaultAction& action,
                        const Plan& plan) const override {
-    if (find_fault(action.fault) == FaultKind::kSlotMove) return check_move(field, action, plan);
+    const FaultSpec& spec = spec_of(find_fault(action.fault).value());
+    if (spec.kind == FaultKind::kSlotMove) return check_move(field, action, plan);
+    if (spec.family == "threads" && plan.nodes > 0 &&
+        machines_called(plan, action.target).empty() && !plan.needs_protocol()) {
+      return invalid_field(field + ".fault", action.fault + " needs unmodified programs");
+    }
     return check_leases(field, action, plan);
   }
   std::uint32_t tolerated_failures(const Plan& plan, std::uint32_t members) const override {

@@ -23,8 +23,8 @@ namespace synchrodb::sim {
 namespace {
 
 bool allowed(const FaultSpec& spec, const PlanShape& shape) {
-  // The built-in workloads have neither processes nor actions of a user's.
-  if (spec.family == "application" || spec.family == "operator") return false;
+  // The built-in workloads have neither programs nor actions of a user's.
+  if (is_among(std::string(spec.family), {"application", "operator", "threads"})) return false;
   return shape.beyond_budget || spec.family != "beyond";
 }
 

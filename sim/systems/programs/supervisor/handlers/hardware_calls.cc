@@ -9,6 +9,7 @@
 
 #include "sim/systems/programs/supervisor/calls.h"
 #include "sim/systems/programs/supervisor/machine.h"
+#include "sim/systems/programs/supervisor/sys_files.h"
 
 namespace synchrodb::supervisor {
 namespace {
@@ -124,10 +125,13 @@ Attempt scheduling_call(Machine& machine, Thread& thread) {
   switch (call) {
     case SYS_sched_getaffinity:
       if (thread.argument(1) < sizeof(std::uint64_t)) return thread.answer(-EINVAL);
-      thread.put(thread.argument(2), std::uint64_t{1});
+      thread.put(thread.argument(2), mask_of_cores(machine.cores));
       return thread.answer(sizeof(std::uint64_t));
     case SYS_sched_setaffinity:
-      return thread.answer((thread.get<char>(thread.argument(2)) & 1) != 0 ? 0 : -EINVAL);
+      return thread.answer(
+          (thread.get<std::uint8_t>(thread.argument(2)) & mask_of_cores(machine.cores)) != 0
+              ? 0
+              : -EINVAL);
     case SYS_sched_getscheduler:
       return thread.answer(scheduling.policy);
     case SYS_sched_setscheduler:

@@ -36,6 +36,7 @@ class CallLog {
   bool traces() const { return traces_; }
   // The run's time, at the moment when the machine's clock read `now`.
   void set_time(Nanoseconds of_run, Nanoseconds now) { time_offset_ = of_run - now; }
+  Nanoseconds time() const { return clock_.now() + time_offset_; }
 
   // `what`: the number of a call, or minus that of a signal.
   void add_to_outline(const Thread& thread, long what);
@@ -60,7 +61,6 @@ class CallLog {
     bool has_waited = false;
   };
 
-  Nanoseconds time() const { return clock_.now() + time_offset_; }
   std::string describe_caller(const Thread& thread);
   void add_line(std::string_view call, std::string_view result, std::uint64_t checksum = 0);
 

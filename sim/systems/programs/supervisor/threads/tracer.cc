@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "sim/systems/programs/supervisor/guest/embedded.h"
+#include "sim/systems/programs/supervisor/threads/code_memory.h"
 #include "sim/systems/programs/supervisor/threads/ptrace.h"
 #include "sim/systems/programs/supervisor/threads/spin_detector.h"
 
@@ -25,6 +26,7 @@ constexpr std::int64_t kMaxResidentGibibytes = 4;
 constexpr Nanoseconds kTimePerStep = 50 * kMicrosecond;
 constexpr std::size_t kLeastSpinSteps = 2'400;
 constexpr int kCallStop = SIGTRAP | 0x80;
+constexpr std::uint64_t kPushFlags = 0x9c;
 
 std::string proc_file(pid_t thread, const char* name) {
   return read_file("/proc/" + std::to_string(thread) + "/" + name);
@@ -166,9 +168,11 @@ void Tracer::check_memory() const {
   }
 }
 
-void Tracer::let_run(const Thread& thread, int signal) {
-  ptrace_unless_dying(log_.awaits_result(thread) ? PTRACE_SYSCALL : PTRACE_CONT, thread.id(), {},
-                      static_cast<std::uint64_t>(signal));
+void Tracer::let_run(const Thread& thread, int signal, bool steps) {
+  const __ptrace_request request = steps                        ? PTRACE_SINGLESTEP
+                                   : log_.awaits_result(thread) ? PTRACE_SYSCALL
+                                                                : PTRACE_CONT;
+  ptrace_unless_dying(request, thread.id(), {}, static_cast<std::uint64_t>(signal));
 }
 
 bool Tracer::pass_call(const Thread& thread, const user_regs_struct& registers, Watch& watch) {
@@ -187,13 +191,27 @@ bool Tracer::pass_call(const Thread& thread, const user_regs_struct& registers, 
 }
 
 Stop Tracer::resume(Thread& thread) {
-  let_run(thread, std::exchange(thread.signal_to_deliver, 0));
+  let_run(thread, std::exchange(thread.signal_to_deliver, 0), false);
   return await_stop(thread);
 }
 
-Stop Tracer::await_stop(Thread& thread) {
-  Watch watch{.may_spin = true};
-  for (;; let_run(thread, 0)) {
+Stop Tracer::step(Thread& thread) {
+  constexpr std::uint16_t kStepFlag = 0x100;
+  const Address before = registers_of(thread.id()).rip;
+  const bool pushes_flags = (code_at(thread.id(), before) & 0xff) == kPushFlags;
+  let_run(thread, std::exchange(thread.signal_to_deliver, 0), true);
+  const Stop stop = await_stop(thread, true);
+  if (stop.kind != Stop::Kind::kSignal || stop.value != SIGTRAP) return stop;
+  if (ptrace_get<siginfo_t>(PTRACE_GETSIGINFO, thread.id()).si_code <= 0) return stop;
+  // The program would set the flag again with popf.
+  if (const Address top = thread.registers.rsp; pushes_flags && thread.registers.rip == before + 1)
+    thread.put(top, static_cast<std::uint16_t>(thread.get<std::uint16_t>(top) & ~kStepFlag));
+  return {Stop::Kind::kStep};
+}
+
+Stop Tracer::await_stop(Thread& thread, bool steps) {
+  Watch watch{.may_spin = !steps};
+  for (;; let_run(thread, 0, steps)) {
     const int status = wait_for(thread.id(), watch);
     if (!WIFSTOPPED(status)) return {Stop::Kind::kDeath, status};
     if (status >> 16 == PTRACE_EVENT_STOP) {
@@ -224,8 +242,13 @@ Stop Tracer::describe_stop(Thread& thread, int status) {
     case PTRACE_EVENT_EXEC:
       return {Stop::Kind::kExec};
     default:
-      return {Stop::Kind::kSignal, WSTOPSIG(status)};
+      break;
   }
+  const int signal = WSTOPSIG(status);
+  const bool is_breakpoint =
+      signal == SIGTRAP &&
+      ptrace_get<siginfo_t>(PTRACE_GETSIGINFO, thread.id()).si_code == SI_KERNEL;
+  return {is_breakpoint ? Stop::Kind::kBreakpoint : Stop::Kind::kSignal, signal};
 }
 
 // The longer a thread has run, the longer a loop is looked for.
@@ -242,9 +265,11 @@ bool Tracer::spins(const Thread& thread, Nanoseconds used) {
   auto verdict = SpinDetector::Verdict::kUndecided;
   for (;;) {
     const user_regs_struct registers = registers_of(thread.id());
-    // These would show the program the flag of single steps: syscall and pushf.
+    // syscall and pushf would show the program the flag of single steps, and the trap of an int3
+    // would be taken for that of a step.
     const std::uint64_t code = code_at(thread.id(), registers.rip);
-    if ((code & 0xffff) == 0x050f || (code & 0xff) == 0x9c) break;
+    const bool traps = static_cast<char>(code) == kInt3;
+    if ((code & 0xffff) == 0x050f || (code & 0xff) == kPushFlags || traps) break;
     verdict = detector.observe(registers);
     if (verdict != SpinDetector::Verdict::kUndecided) break;
     Watch watch;

@@ -15,13 +15,16 @@ namespace synchrodb::supervisor {
 
 struct Stop {
   enum class Kind : std::uint8_t {
-    kCall,    // at the entry of a system call that the filter does not pass
-    kClone,   // `value` is the new thread or process
-    kVfork,   // the same, and the parent must wait for it
-    kExec,    // before the new program's first instruction
-    kSignal,  // `value` is about to be delivered
-    kSpin,    // in a loop that only another thread can end
-    kDeath,   // `value` is the status of waitpid()
+    kCall,        // at the entry of a system call that the filter does not pass
+    kClone,       // `value` is the new thread or process
+    kVfork,       // the same, and the parent must wait for it
+    kExec,        // before the new program's first instruction
+    kSignal,      // `value` is about to be delivered
+    kBreakpoint,  // the same for the SIGTRAP of an int3, which may be the supervisor's
+    kStep,        // after the one instruction that step() has asked for
+    kSpin,        // in a loop that only another thread can end
+    kHeld,        // at the instruction of a hold; only the scheduler makes this of a kBreakpoint
+    kDeath,       // `value` is the status of waitpid()
   };
   Kind kind;
   int value = 0;
@@ -46,8 +49,10 @@ class Tracer {
 
   // Lets the thread run. Unless it has died, its `registers` are those of the stop.
   Stop resume(Thread& thread);
+  // The same for one instruction at most.
+  Stop step(Thread& thread);
   // The same for a thread that runs already.
-  Stop await_stop(Thread& thread);
+  Stop await_stop(Thread& thread, bool steps = false);
   // Waits until a thread that is dying is gone, and gives its status.
   int await_death(pid_t thread);
   // The same for a whole process, whose threads keep their statuses for await_death().
@@ -85,7 +90,7 @@ class Tracer {
   void keep_status(pid_t thread, int status);
   void on_tick(pid_t thread, Watch& watch);
   void check_memory() const;
-  void let_run(const Thread& thread, int signal);
+  void let_run(const Thread& thread, int signal, bool steps);
   // At the entry of a call. False: the scheduler must decide on it.
   bool pass_call(const Thread& thread, const user_regs_struct& registers, Watch& watch);
   Stop describe_stop(Thread& thread, int status);
