@@ -8,6 +8,7 @@ import json
 import re
 import shlex
 import signal
+import socket
 import sqlite3
 import subprocess
 import sys
@@ -17,6 +18,7 @@ import synchrodb as sdb
 from simulated_systems_test import simulates
 from synchrodb import nemesis, workloads
 from synchrodb.__main__ import main
+from synchrodb.systems.etcd_client import EtcdClient
 
 OUTAGE = nemesis.power_outage(at=3)
 
@@ -277,6 +279,21 @@ def test_etcd_keeps_its_leases():
     test = sdb.Test(time_limit=6, workload=workloads.lease(rate=20), system=installed(sdb.Etcd, 1))
     run = test.simulate(0)
     assert run.verdict == "ok" and run.checked.facts["acquired"] > 3
+
+
+def test_progress_that_overtakes_the_creation_of_a_watch_does_not_cover_it():
+    results = [{"header": {"revision": "8"}, "watch_id": "-1"},
+               {"header": {"revision": "7"}, "created": True},
+               {"header": {"revision": "8"}, "events": [{"kv": {"key": "cGs=", "mod_revision": 8}}]},
+               {"header": {"revision": "9"}, "watch_id": "-1"}]
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        client = EtcdClient(f"127.0.0.1:{server.getsockname()[1]}", 5)
+        client.watch("p", 8, progress=True)
+        with server.accept()[0], server.accept()[0] as stream, contextlib.closing(client):
+            stream.sendall(b"".join(b"%s\n" % json.dumps({"result": each}).encode()
+                                    for each in results))
+            assert [each[:2] for each in client.responses("p", 0.5)] == [
+                (8, [(8, "k", "")]), (9, [])]
 
 
 #: For each system: a workload, the faults that show its unsafe options, those, and their cause.

@@ -60,7 +60,7 @@ class _WatchStream:
     def __init__(self, address: str, timeout: float, requests: Sequence[Any]) -> None:
         host, _, port = address.rpartition(":")
         body = "".join(map(json.dumps, requests))
-        self._received = b""
+        self._received, self._is_created = b"", False
         self._socket = socket.create_connection((host, int(port)), timeout)
         self._socket.sendall(
             f"POST /v3/watch HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
@@ -82,7 +82,13 @@ class _WatchStream:
         results = [json.loads(line)["result"] for line in lines if line.startswith(b'{"result"')]
         if has_ended and not results:
             raise OSError(f"the watch has ended: {b''.join(lines[-1:])[:200]!r}")
-        return results
+        return list(filter(self._is_of_watch, results))
+
+    def _is_of_watch(self, result: dict[str, Any]) -> bool:
+        """A notification of progress can overtake the watch's creation, and then does not cover
+        it. etcd's own client drops that one too."""
+        self._is_created |= "created" in result
+        return self._is_created or "events" in result or "compact_revision" in result
 
     def close(self) -> None:
         self._socket.close()
