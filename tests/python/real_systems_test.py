@@ -282,9 +282,10 @@ def test_etcd_keeps_its_leases():
 
 
 def test_progress_that_overtakes_the_creation_of_a_watch_does_not_cover_it():
+    event = {"kv": {"key": "cGs=", "mod_revision": 8}}
     results = [{"header": {"revision": "8"}, "watch_id": "-1"},
                {"header": {"revision": "7"}, "created": True},
-               {"header": {"revision": "8"}, "events": [{"kv": {"key": "cGs=", "mod_revision": 8}}]},
+               {"header": {"revision": "8"}, "events": [event]},
                {"header": {"revision": "9"}, "watch_id": "-1"}]
     with socket.create_server(("127.0.0.1", 0)) as server:
         client = EtcdClient(f"127.0.0.1:{server.getsockname()[1]}", 5)

@@ -193,7 +193,7 @@ class CallLog:
             files |= {"trace": (self._file("trace"), MAX_TRACE_BYTES), "trace_since": self._since}
         return files
 
-    def stops(self) -> Iterator[tuple[int, int, int, int]]:
+    def stops(self) -> Iterator[tuple[int, ...]]:
         """The outline: the time, the thread, the machine, and a call's number or minus a
         signal's."""
         return _STOP.iter_unpack(self.outline)

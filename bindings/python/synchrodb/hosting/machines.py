@@ -192,8 +192,7 @@ class HostedMachines:
         hold = self.holds.note(self.now, process.name, serial, site)
         self.host.count_hit(hold.fault.fault)
         if hold.fault.fault == AT:
-            self.events.append(Event("fault", self.now, f"in {process.name}, {self.holds.words(hold)}",
-                                     process.name, planned=(AT, hold.fault.at)))
+            self._note_fault(f"in {process.name}, {self.holds.words(hold)}", process, hold.fault)
 
     def _take_report(self, process: Process, _: int) -> Callable[[bytes], None]:
         """Serves a connection on which a process under the supervisor reports a failure."""

@@ -223,8 +223,14 @@ class RunRecord:
         return self.execute(self._first_backend, self.asked, self.test, own_plan=self.own_plan,
                             **record)
 
-    def _unconfirmed(self: R) -> R:
-        """Its plan once more, without the second run that confirms a violation."""
+    def unconfirmed(self: R) -> R:
+        """Its plan once more, without the second run that confirms a violation.
+
+        >>> import synchrodb as sdb
+        >>> run = sdb.Test(nodes=1, time_limit=3).simulate(seed=1)
+        >>> run.unconfirmed().digest == run.digest
+        True
+        """
         assert self.plan is not None
         if self.test is not None and self.test.live_nemeses:  # their turns count in the digest
             return self._replay()
@@ -246,7 +252,7 @@ class RunRecord:
             raise TypeError("this run cannot be repeated, so it has only what was recorded")
         again = self._replay(**record)
         if again.digest != self.digest:
-            why = with_rules(self.backend, self.difference(again, self._unconfirmed))
+            why = with_rules(self.backend, self.difference(again, self.unconfirmed))
             self.note_difference(why)
             raise _core.Error(
                 f"the run is not deterministic: digest {self.digest}, then {again.digest}; {why}")
@@ -271,7 +277,7 @@ class RunRecord:
         if not self.repeatable:
             raise _core.Unsupported("system_calls: this run cannot be repeated")
         with tracing(max(round(_core.seconds(since) * 1e9), 0)):
-            again = self._unconfirmed()
+            again = self.unconfirmed()
         if (log := again.details.call_log) is None or not log.launches:
             raise _core.Unsupported(
                 "system_calls: no program of this run is under the supervisor. That runs a "
@@ -279,7 +285,7 @@ class RunRecord:
         if self.outdated:
             self.warn_if_outdated()
         elif again.digest != self.digest:
-            self.warn_of_difference(self.difference(again, self._unconfirmed), stacklevel=2)
+            self.warn_of_difference(self.difference(again, self.unconfirmed), stacklevel=2)
         return SystemCalls(log)
 
     def difference(self, other: RunRecord, again: Callable[[], RunRecord]) -> str:

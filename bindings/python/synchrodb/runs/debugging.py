@@ -1,6 +1,6 @@
 """A run under gdb, from a virtual moment on.
 
-A machine's supervisor speaks gdb's protocol (sim/systems/programs/supervisor/debugger/). To go
+A machine's supervisor speaks gdb's protocol (sim/systems/programs/supervisor/debugger.h). To go
 backwards it asks for a replay, so the connection must outlast it: a child process replays as often
 as it is asked to, and this one passes the bytes on.
 """
@@ -112,7 +112,7 @@ def _replay(run: RunRecord, session: dict[str, object], others: socket.socket,
             os.pwrite(file.fileno(), json.dumps(session | {"rewinds": False}).encode(), 0)
             try:
                 with system_calls.debugging(file.fileno(), connection.fileno()):
-                    again = run._unconfirmed()
+                    again = run.unconfirmed()
                 outcome = again.digest, again.detail
             except _core.Error as error:  # a cluster that is given up may not have formed
                 outcome = "", str(error)

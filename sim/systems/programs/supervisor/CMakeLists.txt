@@ -20,7 +20,7 @@ set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
 set_source_files_properties(${embedded} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
   OBJECT_DEPENDS "${CMAKE_CURRENT_BINARY_DIR}/vdso.so;${CMAKE_CURRENT_BINARY_DIR}/random_device.so")
 
-file(GLOB sources CONFIGURE_DEPENDS *.cc code/*.cc debugger/*.cc handlers/*.cc network/*.cc threads/*.cc)
+file(GLOB sources CONFIGURE_DEPENDS *.cc code/*.cc gdb/*.cc handlers/*.cc network/*.cc threads/*.cc)
 add_executable(synchrodb-supervisor ${sources} ${embedded} ../frames.cc)
 find_library(ZYDIS_LIBRARY Zydis REQUIRED)
 target_link_libraries(synchrodb-supervisor PRIVATE synchrodb_options nlohmann_json::nlohmann_json

@@ -9,7 +9,7 @@
 #include <map>
 #include <set>
 
-#include "sim/systems/programs/supervisor/code/loaded_code.h"
+#include "sim/systems/programs/supervisor/loaded_code.h"
 #include "sim/systems/programs/supervisor/machine.h"
 
 namespace synchrodb::supervisor {

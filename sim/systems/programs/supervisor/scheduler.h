@@ -1,7 +1,7 @@
 // Runs a machine for the simulator's turns: one thread at a time, chosen by the seed at its stops.
 #pragma once
 
-#include "sim/systems/programs/supervisor/debugger/debugger.h"
+#include "sim/systems/programs/supervisor/debugger.h"
 #include "sim/systems/programs/supervisor/holds.h"
 #include "sim/systems/programs/supervisor/machine.h"
 #include "sim/systems/programs/supervisor/streams.h"

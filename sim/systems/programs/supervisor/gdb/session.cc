@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/debugger/session.h"
+#include "sim/systems/programs/supervisor/gdb/session.h"
 
 #include <unistd.h>
 

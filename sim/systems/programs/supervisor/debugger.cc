@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/debugger/debugger.h"
+#include "sim/systems/programs/supervisor/debugger.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/debugger/gdb_server.h"
+#include "sim/systems/programs/supervisor/gdb/gdb_server.h"
 
 #include <sys/socket.h>
 

@@ -7,7 +7,7 @@
 #include <map>
 #include <optional>
 
-#include "sim/systems/programs/supervisor/debugger/gdb_server.h"
+#include "sim/systems/programs/supervisor/gdb/gdb_server.h"
 #include "sim/systems/programs/supervisor/machine.h"
 
 namespace synchrodb::supervisor {

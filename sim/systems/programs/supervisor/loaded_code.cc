@@ -1,4 +1,4 @@
-#include "sim/systems/programs/supervisor/code/loaded_code.h"
+#include "sim/systems/programs/supervisor/loaded_code.h"
 
 #include <algorithm>
 #include <array>

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/systems/programs/supervisor/debugger/session.h"
+#include "sim/systems/programs/supervisor/gdb/session.h"
 
 namespace synchrodb::supervisor {
 
