@@ -12,11 +12,12 @@ import synchrodb as sdb
 
 
 class ZooKeeperJar(sdb.ZooKeeper):
-    """`binary` is the server's jar, which finds its libraries on this machine."""
+    """`binary` is the server's jar, with zookeeper-jute.jar beside it."""
 
     def __init__(self, nodes: int | None = None, binary: str = "") -> None:
         libraries = [f"/usr/share/java/{name}.jar" for name in ("slf4j-simple", "commons-io")]
-        super().__init__(nodes, classpath=":".join([os.fspath(binary), *libraries]))
+        jute = os.path.join(os.path.dirname(binary), "zookeeper-jute.jar")
+        super().__init__(nodes, classpath=":".join([jute, os.fspath(binary), *libraries]))
 
 
 class GaleraClient(sdb.SqlClient):

@@ -115,7 +115,7 @@ BUGS = [
              r"missed-event: the watch from (\d+) .* revision (?!\1$)\d+$"),
     _of_etcd(17780, "the revision falls after a crash in a compaction", _WATCH, ETCD_3_4,
              "revision-conflict"),
-    _of_etcd(20221, "a watch of a future revision gets old events", _WATCH, ETCD_3_4,
+    _of_etcd(20221, "a watch of a future revision gets old events", _WATCH, ETCD_3_5,
              "early-event"),
     _of_etcd(18810, "a panic after a defragmentation has failed", _WATCH, ETCD_3_5,
              r"(?s)failed to defragment.*nil pointer dereference"),
