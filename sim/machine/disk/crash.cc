@@ -26,14 +26,16 @@ void SimDisk::make_durable(const Scope& scope) {
     undo_.clear();
     return;
   }
-  // A doomed sector that was written again is durable with the whole of its content.
+  // A doomed block that was written again is durable with the whole of its content.
+  const auto block_of = [&](const Undo& undo) {
+    return SectorKey{undo.inode->number(), undo.sector / sectors_per_block};
+  };
   std::set<SectorKey> written;
   for (const Undo& undo : undo_) {
-    if (covered(undo) && !undo.size_only) written.emplace(undo.inode->number(), undo.sector);
+    if (covered(undo) && !undo.size_only) written.insert(block_of(undo));
   }
   std::erase_if(undo_, [&](const Undo& undo) {
-    return covered(undo) ||
-           (undo.doom != Doom::kNone && written.contains({undo.inode->number(), undo.sector}));
+    return covered(undo) || (undo.doom != Doom::kNone && written.contains(block_of(undo)));
   });
 }
 

@@ -114,6 +114,8 @@ class SimDisk final : public Disk {
   Result<> sync_range(std::string_view name, std::uint64_t offset, std::uint64_t length);
   // With this, CrashMode::kKeepPrefix keeps a prefix of each file's writes, as a page cache does.
   bool writes_back_files_apart = false;
+  // A sync writes whole blocks, also what a failed one has dropped of them.
+  std::uint64_t sectors_per_block = 1;
   // Gives a file that is empty and synced these contents, durably and at once.
   void preload(std::string_view name, std::string_view contents);
   // The options in force; changes apply to the operations that start afterwards.

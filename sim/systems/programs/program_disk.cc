@@ -61,6 +61,7 @@ std::uint64_t free_bytes(SimDisk& disk) {
 ProgramDisk::ProgramDisk(const Kernel& kernel, SimDisk& disk, const Plan& plan)
     : kernel_(kernel), disk_(disk), is_ext4_(option_value(plan, "ext4-defaults") != 0) {
   disk_.writes_back_files_apart = true;
+  disk_.sectors_per_block = 8;  // the 4 KiB of ext4 and XFS
 }
 
 // Programs rely on a journaling file system, so only the fault torn-write leaves holes.

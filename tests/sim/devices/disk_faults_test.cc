@@ -165,6 +165,27 @@ TEST_F(FaultyDiskTest, RewritingAfterAFailedSyncMakesDurable) {
   }
 }
 
+TEST_F(FaultyDiskTest, ASyncOfABlockRestoresWhatAFailedOneDroppedOfThatBlockAlone) {
+  disk.sectors_per_block = 8;
+  int restored = 0;
+  for (int i = 0; i < 20; ++i) {
+    const std::string name = "f" + std::to_string(i);
+    auto file = create(name);
+    ASSERT_TRUE(file->write(0, std::string(8'192, '.')).has_value());
+    ASSERT_TRUE(file->sync().has_value());
+    ASSERT_TRUE(file->write(4'095, "ab").has_value());
+    disk.fail_next_sync();
+    EXPECT_FALSE(file->sync().has_value());
+    const std::string cached = file->read(4'096, 1).value();
+    ASSERT_TRUE(file->write(8'000, "c").has_value());
+    ASSERT_TRUE(file->sync().has_value());
+    crash_and_boot();
+    EXPECT_EQ(content(name).substr(4'095, 2), "." + cached);
+    restored += cached == "b" ? 1 : 0;
+  }
+  EXPECT_GT(restored, 0);
+}
+
 TEST_F(FaultyDiskTest, AWriteThatSurvivesBringsTheDroppedOnesOfItsSectorAlong) {
   int survived = 0;
   for (int i = 0; i < 60; ++i) {
