@@ -1,6 +1,7 @@
 """`synchrodb replay --gdb`, with the real gdb."""
 
 import contextlib
+import random
 import re
 import signal
 import subprocess
@@ -122,3 +123,18 @@ def test_ctrl_c_ends_a_replay_that_waits_for_gdb(stored):
 def test_what_cannot_be_debugged_is_refused(stored, capsys, words, message):
     assert main(["replay", str(stored("c", nemesis=None)), *words.split()]) == 2
     assert message in capsys.readouterr().err
+
+
+def test_a_damaged_go_program_is_read_or_refused(tmp_path):
+    whole = Path(compiled("go", tmp_path)).read_bytes()
+    table = re.search(rb"[\xf0\xf1]\xff\xff\xff\0\0\x01\x08", whole).start()
+    sections, rng, codes = int.from_bytes(whole[40:48], "little"), random.Random(1), set()
+    for _ in range(60):
+        damaged = bytearray(whole)
+        begin, size = rng.choice([(16, 48), (sections, 1_000), (table, 72), (table, 400_000)])
+        for _ in range(1 + size // 200):
+            damaged[begin + rng.randrange(size)] = rng.randrange(256)
+        (tmp_path / "damaged").write_bytes(damaged)
+        codes.add(subprocess.run([traced.supervisor_path(), "--go-symbols", tmp_path / "damaged"],
+                                 stdout=subprocess.DEVNULL, timeout=60).returncode)
+    assert codes == {0, 1}

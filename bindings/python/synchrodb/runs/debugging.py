@@ -49,20 +49,27 @@ def debug(run: RunRecord, machine: str, at: float | None, say: Callable[[object]
     seconds; None: at its crash, or shortly before the violation."""
     number, stops = _stops_of(run, machine)
     time, thread, why = _moment(run, stops) if at is None else (round(at * _SECOND), 0, "")
-    if time > stops[-1][0]:
-        raise _core.InvalidInput(f"--at: {machine} last runs at {stops[-1][0] / _SECOND:.6f} s")
+    # A machine halts before a thread runs, and none may run after the last stop.
+    latest = stops[-2:][0][0]
+    if at is not None and time > latest:
+        raise _core.InvalidInput(f"--at: {machine} last runs at {latest / _SECOND:.6f} s")
     ours, theirs = socket.socketpair()
     forking = multiprocessing.get_context("fork")
     outcomes, sender = forking.Pipe(duplex=False)
-    session = {"machine": number, "time": time, "thread": thread}
+    session = {"machine": number, "time": time if thread else min(time, latest), "thread": thread}
     child = forking.Process(target=_replay, args=(run, session, ours, theirs, sender))
     child.start()
     theirs.close()
     sender.close()
     try:
         with ours, tempfile.TemporaryDirectory(prefix="synchrodb-gdb-") as folder:
-            _serve(ours, Path(folder), f"{machine} is halted{why}", say)
-        digest, detail = outcomes.recv()
+            has_halted = _serve(ours, Path(folder), f"{machine} is halted{why}", say)
+        try:
+            digest, detail = outcomes.recv()
+        except EOFError:
+            raise _core.Error("the replay has failed") from None
+        if not has_halted:
+            raise _core.Error(f"the replay has ended before that moment. {detail}".strip())
         if digest != run.digest:
             raise _core.Error(f"under gdb, the run has taken another course: {detail}")
         say(f"The run has gone on to its end. It has the same digest, {digest}.")
@@ -95,7 +102,7 @@ def _moment(run: RunRecord, stops: list[_Stop]) -> tuple[int, int, str]:
         return first, last_thread, " at its crash"
     accused = [row.begin for row in rows_of(run) if row.accused and row.is_operation]
     if accused:
-        return min(accused[-1], end), 0, " as the violation's last operation begins"
+        return accused[-1], 0, " as the violation's last operation begins"
     if last == _EXIT_GROUP:
         return end, last_thread, " at its exit"
     return end - _SECOND // 10, 0, " shortly before its end"
@@ -123,12 +130,13 @@ def _replay(run: RunRecord, session: dict[str, object], others: socket.socket,
 
 
 def _serve(supervisor: socket.socket, folder: Path, words: str,
-           say: Callable[[object], None]) -> None:
-    """The socket is in a private folder, since gdb reads all of a program's memory."""
+           say: Callable[[object], None]) -> bool:
+    """Returns once gdb has left; false if the machine has never halted. The socket is in a private
+    folder, since gdb reads all of a program's memory."""
     with supervisor.makefile("rb", buffering=0) as first:
         time, _, program = os.fsdecode(first.readline()).rstrip("\n").partition(" ")
     if not program:
-        return
+        return False
     symbols = go_symbols(program, folder)
     (folder / "commands").write_text(
         f"{_SETTINGS}exec-file {shlex.quote(program)}\n"
@@ -142,3 +150,4 @@ def _serve(supervisor: socket.socket, folder: Path, words: str,
     with gdb, contextlib.suppress(ConnectionError):
         while data := (ready := select.select([gdb, supervisor], [], [])[0][0]).recv(1 << 16):
             (gdb if ready is supervisor else supervisor).sendall(data)
+    return True
