@@ -49,6 +49,20 @@ Result<> check_leases(const std::string& field, const FaultAction& action, const
   return {};
 }
 
+// A test may get its programs only when it is run, so such a plan is valid until then.
+Result<> check_holds(const Plan& plan) {
+  for (std::size_t i = 0; i < plan.faults.size() && plan.nodes > 0; ++i) {
+    const FaultAction& action = plan.faults[i];
+    const std::optional<FaultKind> kind = find_fault(action.fault);
+    if (!kind || spec_of(*kind).family != "threads" ||
+        !machines_called(plan, action.target).empty())
+      continue;
+    return invalid_field(formatted("faults[{}].fault", i),
+                         action.fault + " needs unmodified programs");
+  }
+  return {};
+}
+
 class StoreRules final : public SystemRules {
  public:
   std::string_view name() const override { return kDefaultSystem; }
@@ -64,12 +78,7 @@ class StoreRules final : public SystemRules {
   Result<> check_size(const Plan& plan) const override { return check_copies(plan); }
   Result<> check_fault(const std::string& field, const FaultAction& action,
                        const Plan& plan) const override {
-    const FaultSpec& spec = spec_of(find_fault(action.fault).value());
-    if (spec.kind == FaultKind::kSlotMove) return check_move(field, action, plan);
-    if (spec.family == "threads" && plan.nodes > 0 &&
-        machines_called(plan, action.target).empty() && !plan.needs_protocol()) {
-      return invalid_field(field + ".fault", action.fault + " needs unmodified programs");
-    }
+    if (find_fault(action.fault) == FaultKind::kSlotMove) return check_move(field, action, plan);
     return check_leases(field, action, plan);
   }
   std::uint32_t tolerated_failures(const Plan& plan, std::uint32_t members) const override {
@@ -83,6 +92,7 @@ class StoreRules final : public SystemRules {
       return Error{ErrorCode::kInvalid,
                    "the plan is for a protocol's nodes, and cannot run without them"};
     }
+    if (Result<> r = check_holds(plan); !r) return r;
     if (plan.system == name()) return {};
     // The plan has kept another system's rules so far.
     Plan adopted = plan;
