@@ -141,6 +141,9 @@ def swarm_for_programs(families: Sequence[str], beyond_budget: bool, setting: Se
     has_clients = any(each.role == "client" for each in setting.layout.machines)
     options = {"burst": _LONG_BURST} if has_clients and (
         holds or not families) and rng.random() < 0.5 else {}
+    if options:  # a short error would mostly fall between two long bursts
+        faults = [each.replace(on="sync-started") if each.fault == "disk-error" else each
+                  for each in faults]
     if holds:
         faults.append(drawn_holds(setting.until, rng, nodes=range(setting.nodes)))
         options |= CORES
