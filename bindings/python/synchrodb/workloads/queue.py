@@ -61,7 +61,7 @@ class Queue(Workload):
 
     def _dequeue(self, op):
         head = f"{self.key}:head"
-        outcome = yield watch(head, f"{self.key}:tail")
+        outcome = yield watch(head)  # with the tail too, a burst of enqueues would starve it
         if not outcome.ok:
             return failed(op)
         outcome = yield read("MGET", head, f"{self.key}:tail")
