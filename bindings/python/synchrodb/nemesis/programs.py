@@ -139,9 +139,9 @@ def swarm_for_programs(families: Sequence[str], beyond_budget: bool, setting: Se
                if rng.random() < 0.5]
     stops_clock = any(action.fault == "pause-clock-stopped" for action in faults)
     has_clients = any(each.role == "client" for each in setting.layout.machines)
-    options = {"burst": _LONG_BURST} if has_clients and (
-        holds or not families) and rng.random() < 0.5 else {}
-    if options:  # a short error would mostly fall between two long bursts
+    has_long_bursts = has_clients and (holds or not families) and rng.random() < 0.5
+    options = {"burst": _LONG_BURST} if has_long_bursts else {}
+    if has_long_bursts:  # a short error would mostly fall between two of them
         faults = [each.replace(on="sync-started") if each.fault == "disk-error" else each
                   for each in faults]
     if holds:

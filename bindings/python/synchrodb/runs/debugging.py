@@ -50,7 +50,7 @@ def debug(run: RunRecord, machine: str, at: float | None, say: Callable[[object]
     number, stops = _stops_of(run, machine)
     time, thread, why = _moment(run, stops) if at is None else (round(at * _SECOND), 0, "")
     # A machine halts before a thread runs, and none may run after the last stop.
-    latest = stops[-2:][0][0]
+    latest, _, _ = stops[-2] if len(stops) > 1 else stops[0]
     if at is not None and time > latest:
         raise _core.InvalidInput(f"--at: {machine} last runs at {latest / _SECOND:.6f} s")
     ours, theirs = socket.socketpair()
